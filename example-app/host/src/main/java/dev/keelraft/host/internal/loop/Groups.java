@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.Applied;
 import dev.keelraft.RaftConfig;
+import dev.keelraft.RaftFailedException;
 import dev.keelraft.RawNode;
 import dev.keelraft.host.Application;
 import dev.keelraft.host.CommandName;
@@ -30,8 +31,10 @@ import dev.keelraft.host.internal.state.StoreAfterCut;
 import dev.keelraft.host.internal.threads.HostFuture;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Inbox;
+import dev.keelraft.wal.GuardedStorage;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalException;
 import dev.keelraft.wal.WalStorage;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -134,6 +137,7 @@ public final class Groups {
         this.shared = shared;
         this.groups = groups;
         this.waiting = waiting;
+        new Healer(shared.wal, shared.logReader, shared.loops.first(), groups).proceed();
     }
 
     /** Starts a state machine on the heap. */
@@ -222,20 +226,21 @@ public final class Groups {
         }
         AppliedState applied = openState(id, source, newest, storage);
         RaftConfig config = configOf(incarnation);
-        RawNode node = storage.isNew()
-                ? RawNode.join(config, storage)
-                : RawNode.restart(config, storage, new Applied(applied.index(), applied.confState()));
+        GuardedStorage guarded = new GuardedStorage(storage);
+        RawNode node = storage.isNew() ? RawNode.join(config, guarded) : restart(config, guarded, applied);
         LoopThread thread = shared.loops.of(id);
         ScheduledGroup group =
                 new ScheduledGroup(thread, new GroupStart(id, incarnation, node, storage, applied, newest, members));
         GroupDriver driver = group.driver();
+        Healer.watch(group, guarded);
         storage.readInBackground(
                 shared.logReader,
                 () -> thread.inbox().add(() -> group.run(() -> driver.node().entriesFetched())));
         if (bootstraps) {
             long number = host.random().nextLong();
             driver.bootstrapper()
-                    .askFirst(new Bootstrap(host, id, config, founders, number, shared.settings.requiresAllFounders));
+                    .askFirst(new Bootstrap(
+                            host, id, config, guarded, founders, number, shared.settings.requiresAllFounders));
         } else if (host.newGroups().wasLed(id)) {
             driver.campaigns().leadFirst();
         }
@@ -247,6 +252,16 @@ public final class Groups {
         groups.put(id, group);
         thread.addLater(group);
         return handleOf(group);
+    }
+
+    private static RawNode restart(RaftConfig config, GuardedStorage storage, AppliedState applied) {
+        try {
+            return RawNode.restart(config, storage, new Applied(applied.index(), applied.confState()));
+        } catch (RaftFailedException e) {
+            throw e.getCause() instanceof WalException unreadable
+                    ? unreadable
+                    : e; // That names the file and the remedy.
+        }
     }
 
     private void changeLog(Consumer<Wal> work) throws IOException {
