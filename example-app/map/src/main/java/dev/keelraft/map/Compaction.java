@@ -1,7 +1,6 @@
 package dev.keelraft.map;
 
-import dev.keelraft.Storage;
-import dev.keelraft.model.Entry;
+import dev.keelraft.wal.WalStorage;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
@@ -29,12 +28,11 @@ final class Compaction {
     }
 
     /** Counts the entries that the snapshot covers, at the start. Otherwise frequent restarts would let the log grow. */
-    void countKeptEntries(Storage log, long snapshotIndex) {
+    void countKeptEntries(WalStorage log, long snapshotIndex) {
         for (long index = log.firstIndex() - 1; index < snapshotIndex; ) {
-            for (Entry entry : log.entries(index + 1, snapshotIndex + 1, BYTES_PER_SMALL_SNAPSHOT)) {
-                entryApplied(entry.payloadBytes());
-                index = entry.index();
-            }
+            long next = Math.min(snapshotIndex, index + entriesPerSnapshot);
+            appliedBytes += log.storedBytes(index + 1, next + 1);
+            index = next;
             unreleased.add(new Position(index, appliedBytes));
         }
     }
