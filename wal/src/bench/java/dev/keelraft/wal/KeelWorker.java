@@ -46,7 +46,7 @@ final class KeelWorker extends LogWorker {
     }
 
     @Override
-    void append(int groups, long first, int count) {
+    void appendWithoutSync(int groups, long first, int count) {
         for (int group = 0; group < groups; group++) {
             Entry[] entries = new Entry[count];
             for (int i = 0; i < count; i++) {
@@ -54,6 +54,11 @@ final class KeelWorker extends LogWorker {
             }
             wal().append(group, Readys.of(new HardState(1, 1, first - 1), Snapshot.NONE, List.of(entries)));
         }
+    }
+
+    @Override
+    void append(int groups, long first, int count) {
+        appendWithoutSync(groups, first, count);
         wal().sync();
         for (int group = 0; options.ownThread() && group < groups; group++) {
             wal().storage(group).catchUp();

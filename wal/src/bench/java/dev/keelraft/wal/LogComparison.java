@@ -11,17 +11,19 @@ import java.util.stream.Stream;
  * the module.
  *
  * <p>The first argument is a directory on the disk to measure. Further arguments select some of {@link #PARTS}, and
- * the logs that {@link LogPrograms} knows. {@code steady} selects all {@link #STEADY_PARTS}, and {@code consumers} likewise. The ratios compare the
+ * the logs that {@link LogPrograms} knows. {@code steady} selects all {@link #STEADY_PARTS}, and {@code consumers} and {@code opens} likewise. The ratios compare the
  * first log with each other log.
  */
 public final class LogComparison {
     private static final List<String> STEADY_PARTS =
             List.of("steady-1000", "steady-10000", "catch-up-1000", "catch-up-1");
     private static final List<String> CONSUMER_PARTS = List.of("consumers-1", "consumers-64", "consumers-8192");
+    private static final List<String> OPEN_PARTS = List.of("opens-1", "opens-64", "opens-1000");
     private static final List<String> DEFAULT_PARTS =
             concat(STEADY_PARTS, "small", "releases", "fresh", "groups", "reopen");
-    private static final List<String> PARTS =
-            concat(concat(DEFAULT_PARTS, "reads"), CONSUMER_PARTS.toArray(String[]::new));
+    private static final List<String> PARTS = Stream.of(DEFAULT_PARTS, List.of("reads"), CONSUMER_PARTS, OPEN_PARTS)
+            .flatMap(List::stream)
+            .toList();
     private static final List<String> DEFAULT_LOGS = List.of("keel", "raft-engine");
 
     private final LogPrograms programs;
@@ -29,6 +31,7 @@ public final class LogComparison {
     private final ComparisonTable latency = new ComparisonTable("latency of steady writes");
     private final ComparisonTable space = new ComparisonTable("heap and disk");
     private final ComparisonTable fresh = new ComparisonTable("fresh log");
+    private final ComparisonTable opens = new ComparisonTable("groups × entries in a batch");
     private final ComparisonTable consumers = new ComparisonTable("consumers");
 
     private LogComparison(LogPrograms programs) {
@@ -50,6 +53,7 @@ public final class LogComparison {
                 .flatMap(word -> switch (word) {
                     case "steady" -> STEADY_PARTS.stream();
                     case "consumers" -> CONSUMER_PARTS.stream();
+                    case "opens" -> OPEN_PARTS.stream();
                     default -> Stream.of(word);
                 })
                 .toList();
@@ -74,6 +78,9 @@ public final class LogComparison {
             case "consumers-1" -> new ConsumerParts(rounds, 1).run(programs, consumers);
             case "consumers-64" -> new ConsumerParts(rounds, 64).run(programs, consumers);
             case "consumers-8192" -> new ConsumerParts(rounds, 8192).run(programs, consumers);
+            case "opens-1" -> new OpenParts(rounds, 1, 1).run(programs, opens);
+            case "opens-64" -> new OpenParts(rounds, 1, 64).run(programs, opens);
+            case "opens-1000" -> new OpenParts(rounds, 1000, 1).run(programs, opens);
             default -> new FreshParts(part, rounds, fresh).run(programs);
         }
     }
@@ -81,7 +88,7 @@ public final class LogComparison {
     private void print() {
         System.out.println(
                 "\nThe cells are medians, with quartiles. A ratio above 1 means that the first log is better.");
-        List.of(steady, latency, space, fresh, consumers).forEach(table -> table.print(programs.names()));
+        List.of(steady, latency, space, fresh, opens, consumers).forEach(table -> table.print(programs.names()));
     }
 
     private static List<String> concat(List<String> first, String... more) {

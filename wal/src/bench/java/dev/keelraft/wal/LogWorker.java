@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  *   open                        opens or creates the log; returns its last index
  *   append GROUPS COUNT SYNCS   appends COUNT entries to each group for each sync; returns the longest time of one sync
  *                               with its appends
+ *   fill GROUPS COUNT ROUNDS    does the same, with a sync in every 64th round and the last. Not for etcd
  *   release KEPT                releases all entries of group 0 except for the last ones
  *   check GROUP FIRST           reads from an index to the end; returns how many entries have the right payload
  *   random COUNT                does the same for single entries of group 0 at random indexes
@@ -46,6 +47,11 @@ abstract class LogWorker {
 
     /** Appends entries to each group, and makes them durable with one sync. */
     abstract void append(int groups, long first, int count);
+
+    /** Appends entries that the next sync makes durable. */
+    void appendWithoutSync(int groups, long first, int count) {
+        append(groups, first, count);
+    }
 
     abstract void release(long index) throws IOException;
 
@@ -94,6 +100,16 @@ abstract class LogWorker {
                     long start = System.nanoTime();
                     append(numbers[0], last + 1, numbers[1]);
                     result = Math.max(result, System.nanoTime() - start);
+                    last += numbers[1];
+                }
+            }
+            case "fill" -> {
+                for (int rest = numbers[2] - 1; rest >= 0; rest--) {
+                    if (rest % 64 == 0) {
+                        append(numbers[0], last + 1, numbers[1]);
+                    } else {
+                        appendWithoutSync(numbers[0], last + 1, numbers[1]);
+                    }
                     last += numbers[1];
                 }
             }
