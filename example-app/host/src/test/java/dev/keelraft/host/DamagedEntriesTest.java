@@ -10,6 +10,7 @@ import dev.keelraft.wal.WalCorrupt;
 import dev.keelraft.wal.WalInspection;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -48,7 +49,7 @@ class DamagedEntriesTest {
         start(away, 3);
 
         assertThat(linesAt(away)).isEqualTo(LINES);
-        assertThat(groups.get(leader).ended()).isNotDone();
+        assertThat(Objects.requireNonNull(groups.get(leader)).ended()).isNotDone();
     }
 
     @Test
@@ -62,7 +63,7 @@ class DamagedEntriesTest {
 
         start(member, 3);
 
-        assertThat(hosts.thrown(groups.get(member).ended()))
+        assertThat(hosts.thrown(Objects.requireNonNull(groups.get(member)).ended()))
                 .isInstanceOf(WalCorrupt.class)
                 .hasMessageContainingAll(file.toString(), "remove the member from its group");
         write(leader);
@@ -81,12 +82,14 @@ class DamagedEntriesTest {
 
     private void write(long id) {
         for (int i = 0; i < LINES; i++) {
-            hosts.answer(groups.get(id).propose(Diary.bytes("<line " + i + ">" + "x".repeat(3000))));
+            hosts.answer(
+                    Objects.requireNonNull(groups.get(id)).propose(Diary.bytes("<line " + i + ">" + "x".repeat(3000))));
         }
     }
 
     private int linesAt(long id) {
-        return hosts.answer(groups.get(id).read(diary -> diary.lines().size()));
+        return hosts.answer(Objects.requireNonNull(groups.get(id))
+                .read(diary -> diary.lines().size()));
     }
 
     private Path damage(long id) {

@@ -65,6 +65,9 @@ class LogWriterTest {
         for (int i = 0; i < 5; i++) {
             cluster.writeAll(500);
         }
+        // A released segment makes room for a moment.
+        assertThat(cluster.until(TIMEOUT, () -> full.host.problem().isPresent()))
+                .isTrue();
 
         assertThat(cluster.ask(reply -> full.gateway().write(0, COMMAND, reply)))
                 .is(ofKind(UNAVAILABLE, "the disk is full"));
