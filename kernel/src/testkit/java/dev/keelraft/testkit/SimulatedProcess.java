@@ -200,6 +200,11 @@ final class SimulatedProcess implements Site {
     }
 
     @Override
+    public long millis() {
+        return cluster.queue().now();
+    }
+
+    @Override
     public long applyMillis() {
         return dice.nextInt(cluster.setup().applyMillis() + 1)
                 + cluster.aimedFaults().applyDelayMillis(member);

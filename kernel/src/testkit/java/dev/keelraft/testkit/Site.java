@@ -134,6 +134,11 @@ public interface Site {
      */
     void undone();
 
+    /** Returns the virtual time, in milliseconds since the run began. All members have the same. */
+    default long millis() {
+        throw new UnsupportedOperationException(getClass().getName() + " must pass millis on to the simulator's site");
+    }
+
     /** Calls back after a time, in milliseconds. With 0, the call comes after the inputs that are already due, as on an executor. */
     void later(long millis, Runnable then);
 
