@@ -28,7 +28,12 @@ final class Applier {
     private final Progress progress;
     private final Proposals<byte[]> commands;
     private final Proposals<ConfState> changes;
+    private final Jobs jobs;
     private final Observer observer;
+
+    /** An earlier process has reported the changes up to this index. */
+    private final long loggedIndex;
+
     private int appliedOfFirst;
 
     Applier(
@@ -37,13 +42,16 @@ final class Applier {
             Progress progress,
             Proposals<byte[]> commands,
             Proposals<ConfState> changes,
+            Jobs jobs,
             Observer observer) {
         this.node = node;
         this.machine = machine;
         this.progress = progress;
         this.commands = commands;
         this.changes = changes;
+        this.jobs = jobs;
         this.observer = observer;
+        loggedIndex = node.status().hardState().commit();
     }
 
     void add(Ready ready) {
@@ -83,7 +91,7 @@ final class Applier {
         changes.take(entry);
         Request<byte[]> request = commands.take(entry);
         if (request != null) {
-            request.end(Requests.copyOf(result));
+            request.end(Requests.copyOf(result, entry.index()));
         }
     }
 
@@ -98,12 +106,16 @@ final class Applier {
             machine.applyChange(
                     ConfChange.decode(entry).orElseThrow(),
                     isEarly ? ConfState.of(voters.subList(0, (int) entry.index())) : change.confState());
+            if (entry.index() > loggedIndex) {
+                jobs.log("applies a change of the members at index " + entry.index() + ": the voters are "
+                        + progress.members.voters() + ", and the learners " + progress.members.learners());
+            }
         }
         Request<ConfState> request = changes.take(entry);
         if (request != null) {
             request.end(change.refusal()
                     .map(why -> Outcome.<ConfState>failed(Outcome.Kind.INVALID, 0, why.toString()))
-                    .orElseGet(() -> Outcome.ok(change.confState())));
+                    .orElseGet(() -> Outcome.ok(change.confState(), entry.index())));
         }
     }
 }

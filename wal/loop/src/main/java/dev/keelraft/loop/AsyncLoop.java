@@ -5,16 +5,20 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.ReadPolicy;
+import dev.keelraft.loop.internal.Observer;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -34,20 +38,33 @@ public final class AsyncLoop {
     }
 
     /**
-     * Begins to describe a member.
+     * Begins to describe a member whose loop keeps the addresses.
      *
      * @param config with {@code asyncStorageWrites}. Turn {@code applyBeforeSync} on too
-     * @param founders the first members. The list never changes, and members with different lists refuse each other. A new
-     *     group waits for all of them. Any other member gives the same list or an empty one, and joins when {@link
-     *     #changeMembers} has added it
+     * @param founders the first members, with their addresses. Their ids never change, and members with different ones refuse
+     *     each other. A new group waits for all of them. Any other member gives the same or none, gives its own {@link
+     *     Builder#address}, and joins by {@link #addVoter}
      */
+    public static Builder builder(
+            RaftConfig config, Map<Long, String> founders, Machine machine, Transport.ByAddress transport) {
+        requireNonNull(transport, "transport");
+        Builder builder = new Builder(
+                config, List.copyOf(founders.keySet()), machine, transport, transport::maxPacketBytes, transport);
+        founders.forEach(builder::address);
+        return builder;
+    }
+
+    /** Does the same for a transport that finds each member by its id. */
     public static Builder builder(RaftConfig config, List<Long> founders, Machine machine, Transport transport) {
-        return new Builder(config, founders, machine, transport);
+        requireNonNull(transport, "transport");
+        Transport.ByAddress byId = (member, _, packet) -> transport.send(member, packet);
+        return new Builder(config, founders, machine, byId, transport::maxPacketBytes, transport);
     }
 
     /** Counts one tick. With leases, the {@linkplain Builder#clock clock} decides how many ticks the node gets. */
     public void tick() {
         driver.jobs.runDropped();
+        driver.vitals.openTicks.incrementAndGet();
         driver.jobs.onLoop(driver::tick);
     }
 
@@ -59,7 +76,10 @@ public final class AsyncLoop {
         driver.receive(requireNonNull(packet, "packet"));
     }
 
-    /** Replicates a copy of a command of 1 to {@code RaftConfig.maxEntryBytes} bytes. Only the leader takes it. */
+    /**
+     * Replicates a copy of a command of 1 to {@code RaftConfig.maxEntryBytes} bytes. Without {@link Builder#forwarding}, only the
+     * leader takes it. One call applies the command at most once.
+     */
     public CompletableFuture<Outcome<byte[]>> propose(byte[] command) {
         return driver.propose(requireNonNull(command, "command").clone());
     }
@@ -70,7 +90,33 @@ public final class AsyncLoop {
     }
 
     /**
-     * Changes the members. Only the leader takes it. Add a new member as a learner, with an id that the group has never had:
+     * Asks this member's machine a question, without any other member. The answer may be stale, but is of a whole state that has
+     * the entry {@code minIndex}. Pass 0 for any state, the {@link Outcome#index} of your last request to see no older one, or one
+     * more to wait for a change. Cancel the future, or let it time out, if you no longer wait.
+     */
+    public CompletableFuture<Outcome<byte[]>> query(byte[] question, long minIndex) {
+        return driver.query(requireNonNull(question, "question").clone(), minIndex);
+    }
+
+    /**
+     * Adds a member as a learner, waits until it has caught up, and then lets it vote in place of another one. Start it on an
+     * empty directory, before or during this call. Without {@link Builder#forwarding}, only the leader takes it.
+     *
+     * <p>Repeat the call after any failure, at any member: it continues where the group is. If the new member does not answer for
+     * ten election timeouts, the outcome is {@code UNKNOWN}, and it stays a learner. A repetition may then correct its address.
+     *
+     * @param id one that the group has never had
+     * @param address of 1 to 255 bytes. It is also the context of the changes, for {@link Machine#applyChange}
+     * @param replaced the member that leaves the group, or 0
+     * @return the members afterwards
+     */
+    public CompletableFuture<Outcome<ConfState>> addVoter(long id, String address, long replaced) {
+        return driver.addVoter(new Addition(id, replaced, requireNonNull(address, "address")));
+    }
+
+    /**
+     * Makes any other change of the members. Only the leader takes it. If the loop keeps the addresses, the context is the
+     * address of the member that the change adds. Add a new member as a learner, with an id that the group has never had:
      * it can become a voter when it has answered. To make a voter a learner, give {@code REMOVE} and then {@code ADD_LEARNER}
      * in one change.
      *
@@ -95,7 +141,14 @@ public final class AsyncLoop {
     }
 
     /**
-     * Calls the node on the loop's thread, for instance for its status, or to report an unreachable peer. Ticks, messages and
+     * Returns this member's health as of its last tick, at once. It also names a disk that hangs, a blocked loop, and the stop.
+     */
+    public Health health() {
+        return driver.vitals.health();
+    }
+
+    /**
+     * Calls the node on the loop's thread, for instance to report an unreachable peer. Ticks, messages and
      * Readys are the loop's alone. The future has the result or the exception of the call, and fails after the stop.
      */
     public <T> CompletableFuture<T> call(Function<RawNode, T> call) {
@@ -131,18 +184,65 @@ public final class AsyncLoop {
         final RaftConfig config;
         final List<Long> founders;
         final Machine machine;
-        final Transport transport;
+        final Transport.ByAddress transport;
+        final IntSupplier maxPacketBytes;
+        final Observer observer;
+        final boolean usesAddresses;
+        final Map<Long, String> addresses = new TreeMap<>();
+        boolean forwards;
+        Consumer<Leadership> onLeadership = _ -> {};
         Compaction compaction = new Compaction() {};
         Optional<LongSupplier> clock = Optional.empty();
         Consumer<String> warnings =
                 line -> System.getLogger("dev.keelraft.loop").log(System.Logger.Level.WARNING, line);
 
-        private Builder(RaftConfig config, List<Long> founders, Machine machine, Transport transport) {
+        private Builder(
+                RaftConfig config,
+                List<Long> founders,
+                Machine machine,
+                Transport.ByAddress transport,
+                IntSupplier maxPacketBytes,
+                Object given) {
             this.config = requireNonNull(config, "config");
             this.founders =
                     requireNonNull(founders, "founders").stream().sorted().toList();
             this.machine = requireNonNull(machine, "machine");
-            this.transport = requireNonNull(transport, "transport");
+            this.transport = transport;
+            this.maxPacketBytes = maxPacketBytes;
+            usesAddresses = given.equals(transport);
+            observer = given instanceof Observer simulator ? simulator : new Observer() {};
+        }
+
+        /**
+         * Gives the address of a member. A member that is no founder needs its own. One that has moved gives its new one, and the
+         * others learn it. Give those of others only if all have moved at once, or if they have joined without the loop's addresses.
+         *
+         * @param address of 1 to 255 bytes
+         */
+        public Builder address(long member, String address) {
+            require(usesAddresses, "addresses need a Transport.ByAddress");
+            require(Addresses.isValid(address), "invalid address '" + address + "': " + Addresses.RULE);
+            addresses.put(member, address);
+            return this;
+        }
+
+        /**
+         * Lets this member pass {@link #propose} and {@link #addVoter} to its leader. It sends each request once, and the leader
+         * recognises a repeated packet. Without an answer, a request ends as {@code UNKNOWN}: after three election timeouts, or
+         * soon after the next election. Forwarded commands that are open at once may be applied in any order.
+         */
+        public Builder forwarding() {
+            forwards = true;
+            return this;
+        }
+
+        /**
+         * Sets what the loop calls on its thread when this member leads, and its machine has all commands of the earlier terms.
+         * The callback may read the machine, and must not block.
+         */
+        public Builder onLeadership(Consumer<Leadership> begins) {
+            onLeadership = requireNonNull(begins, "begins");
+            return this;
         }
 
         /** Chooses when to take snapshots, and which entries to keep. */
@@ -194,10 +294,13 @@ public final class AsyncLoop {
             require(config.asyncStorageWrites(), "turn asyncStorageWrites on");
             require(
                     !config.forwardProposals(),
-                    "turn forwardProposals off: the loop cannot answer a forwarded command");
+                    "turn forwardProposals off: the loop forwards commands itself, with Builder.forwarding");
             require(
-                    transport.maxPacketBytes() >= Links.MIN_PACKET_BYTES,
-                    "Transport.maxPacketBytes is " + transport.maxPacketBytes() + ": give 512 bytes or more");
+                    maxPacketBytes.getAsInt() >= Links.MIN_PACKET_BYTES,
+                    "Transport.maxPacketBytes is " + maxPacketBytes.getAsInt() + ": give 512 bytes or more");
+            require(
+                    !usesAddresses || addresses.containsKey(config.id()),
+                    "this member is no founder: give its own address to Builder.address");
             require(!config.leaseReads() || clock.isPresent(), "leaseReads needs a clock: call Builder.clock");
         }
 

@@ -2,6 +2,7 @@ package dev.keelraft.loop;
 
 import static dev.keelraft.loop.Outcome.Kind.INVALID;
 import static dev.keelraft.loop.Outcome.Kind.UNAVAILABLE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.RawNode;
 import dev.keelraft.Status;
@@ -56,6 +57,10 @@ final class Changes {
         waiting.add(new Waiting(request, change, status.hardState().commit(), heard, ticks + electionTicks));
     }
 
+    boolean isIdle() {
+        return waiting.isEmpty() && proposals.isEmpty();
+    }
+
     void tick() {
         ticks++;
         proposals.tick();
@@ -93,6 +98,9 @@ final class Changes {
         } else if (voters.isEmpty()
                 || 2 * missing.size() < voters.size()) { // The kernel refuses a group without voters.
             boolean isFirst = proposals.isEmpty();
+            newMembers(each.change()).stream()
+                    .filter(_ -> hasAddress(each.change()))
+                    .forEach(id -> peers.addresses.expect(id, addressIn(each.change())));
             proposals.track(each.request(), node.proposeConfChange(each.change()));
             if (isFirst) {
                 proposesOwnRemoval =
@@ -132,8 +140,41 @@ final class Changes {
                     INVALID,
                     member
                             + " is already a voter. To make it a learner, give REMOVE and then ADD_LEARNER in one change");
+        } else if (adds && !progress.hasMember(id) && peers.addresses.areUsed) {
+            return mistakeInAddress(id, whole);
         }
         return Optional.empty();
+    }
+
+    private Optional<Outcome<ConfState>> mistakeInAddress(long id, ConfChange change) {
+        if (!hasAddress(change) && peers.addresses.of(id).isEmpty()) {
+            return refusal(
+                    INVALID,
+                    "add one member at a time, with its address in UTF-8 as the context of the change: "
+                            + Addresses.RULE);
+        }
+        return node.status().peers().stream()
+                .filter(peer -> peers.links.knowsOnlyFirstForm(peer.id()))
+                .findFirst()
+                .flatMap(old -> refusal(
+                        UNAVAILABLE,
+                        "member " + Long.toUnsignedString(old.id())
+                                + " cannot keep an address: upgrade all members first"));
+    }
+
+    private List<Long> newMembers(ConfChange change) {
+        return change.changes().stream()
+                .filter(each -> each.type() == ChangeType.ADD_LEARNER && !progress.hasMember(each.nodeId()))
+                .map(ConfChange.Change::nodeId)
+                .toList();
+    }
+
+    private boolean hasAddress(ConfChange change) {
+        return newMembers(change).size() == 1 && Addresses.isValid(addressIn(change));
+    }
+
+    private static String addressIn(ConfChange change) {
+        return new String(change.context(), UTF_8);
     }
 
     private static Optional<Outcome<ConfState>> refusal(Outcome.Kind kind, String reason) {

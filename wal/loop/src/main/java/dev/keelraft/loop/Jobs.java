@@ -290,6 +290,14 @@ final class Jobs {
         return stopping.isDone();
     }
 
+    boolean hasFailed() {
+        return hasFailed;
+    }
+
+    String describeStop() {
+        return Requests.STOPPED + (stopping.isCompletedExceptionally() ? ": " + stopping.exceptionNow() : "");
+    }
+
     /** A user's callback that may fail costs only its own work, unless the heap is full. */
     void stopIfFatal(Throwable thrown) {
         if (thrown instanceof OutOfMemoryError) {
@@ -305,11 +313,20 @@ final class Jobs {
     /** Gives the operator a line, unless it is among the recent ones. */
     void warn(String line) {
         if (recentWarnings.size() < MAX_RECENT_WARNINGS && recentWarnings.add(line)) {
-            try {
-                warnings.accept("member " + Long.toUnsignedString(wal.identity().memberId()) + " " + line);
-            } catch (Throwable unreportable) {
-                // The user's logger costs only its line.
-            }
+            tell(warnings, line);
+        }
+    }
+
+    /** Reports an event that is no fault. */
+    void log(String line) {
+        tell(observer::logs, line);
+    }
+
+    private void tell(Consumer<String> logger, String line) {
+        try {
+            logger.accept("member " + Long.toUnsignedString(wal.identity().memberId()) + " " + line);
+        } catch (Throwable unreportable) {
+            // The user's logger costs only its line.
         }
     }
 

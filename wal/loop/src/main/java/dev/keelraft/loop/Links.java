@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Gives the transport packets of a size that it takes, and of a form that each peer knows. It knows when each peer has answered. */
 final class Links {
@@ -32,11 +33,12 @@ final class Links {
     }
 
     private final class Link {
-        final Pieces pieces = new Pieces(++lastStream, Math.min(PART_BYTES, maxPacketBytes / 2));
+        final Pieces pieces = new Pieces(++lastStream, pieceBytes);
         final long createdTick = ticks;
         long heardTick = -1;
         long heardPackets;
         boolean knowsOnlyFirstForm;
+        int addressDigest;
         long applied;
         long match;
         int stuckTimeouts;
@@ -44,22 +46,35 @@ final class Links {
 
     private final Map<Long, Link> links = new TreeMap<>();
     private final WalIdentity self;
-    private final Transport transport;
+    private final Transport.ByAddress transport;
+    private final Addresses addresses;
     private final Envelope envelope;
     private final Jobs jobs;
     private final Observer observer;
     private final int maxPacketBytes;
+    private final int pieceBytes;
     private final int electionTicks;
     private long lastStream;
     private long ticks;
 
-    Links(AsyncLoop.Builder settings, WalIdentity self, long process, Envelope envelope, Jobs jobs, Observer observer) {
+    Links(
+            AsyncLoop.Builder settings,
+            WalIdentity self,
+            long process,
+            Envelope envelope,
+            Addresses addresses,
+            Jobs jobs,
+            Observer observer) {
+        this.addresses = addresses;
         this.self = self;
         this.envelope = envelope;
         this.jobs = jobs;
         this.observer = observer;
         transport = settings.transport;
-        maxPacketBytes = Math.min(MAX_PACKET_BYTES, transport.maxPacketBytes());
+        maxPacketBytes = Math.min(MAX_PACKET_BYTES, settings.maxPacketBytes.getAsInt());
+        int roomBytes =
+                maxPacketBytes - PacketCodec.encodedBytes(bare(new Packet.Piece(0, 0, 0, true, true, new byte[0])));
+        pieceBytes = Math.min(Math.min(PART_BYTES, maxPacketBytes / 2), roomBytes);
         electionTicks = settings.config.electionTicks();
         lastStream = process;
     }
@@ -76,6 +91,20 @@ final class Links {
         link.heardPackets++;
         link.knowsOnlyFirstForm = packet.form() == Form.FIRST;
         link.applied = link.knowsOnlyFirstForm ? Long.MAX_VALUE : packet.applied();
+        link.addressDigest = packet.addresses().digest();
+    }
+
+    boolean knowsOnlyFirstForm(long member) {
+        return link(member).knowsOnlyFirstForm;
+    }
+
+    int addressDigest(long member) {
+        return link(member).addressDigest;
+    }
+
+    /** Returns the index of a member's state, or 0 if its packets do not tell it. */
+    long applied(long member) {
+        return knowsOnlyFirstForm(member) ? 0 : link(member).applied;
     }
 
     long silentTicks(long member) {
@@ -133,6 +162,14 @@ final class Links {
 
     void greet(long member) {
         send(member, envelope.around(List.of(), Form.SECOND, member));
+    }
+
+    /** Greets a process that is refused, and so has not changed the address of its member. */
+    void greetAt(long member, String address) {
+        Packet packet = envelope.around(List.of(), Form.SECOND, member);
+        if (PacketCodec.encodedBytes(packet) <= maxPacketBytes) {
+            transmit(member, address, encode(packet, member));
+        }
     }
 
     /** A silent peer may have been restarted with any release, so it gets both forms. Its answer to a heartbeat tells. */
@@ -203,8 +240,12 @@ final class Links {
 
     // Pieces. The joined packet is checked as any other.
 
-    void receive(long member, Packet.Piece piece, Consumer<byte[]> packets) {
-        sendBare(member, link(member).pieces.receive(piece, packets), List.of());
+    /** A joiner may not know the address of its leader yet. */
+    void receive(Packet packet, Packet.Piece piece, Consumer<byte[]> packets) {
+        long member = packet.from();
+        String address = packet.addresses().textOf(member);
+        Packet receipt = bare(link(member).pieces.receive(piece, packets));
+        transmit(member, address.isEmpty() ? addresses.of(member) : address, encode(receipt, member));
     }
 
     void receive(long member, Packet.PieceReceipt receipt) {
@@ -216,16 +257,19 @@ final class Links {
 
     private void sendPieces(long member, Link link) {
         if (!link.knowsOnlyFirstForm) {
-            link.pieces.send((piece, items) -> sendBare(member, piece, piece.isLast() ? items : List.of()));
+            link.pieces.send((piece, items) ->
+                    transmit(member, encode(bare(piece), member), piece.isLast() ? items : List.of()));
         }
     }
 
-    private void sendBare(long member, Packet.Item item, List<Packet.Item> completed) {
-        Packet packet = new Packet(Form.SECOND, self.memberId(), true, Directories.NONE, 0, List.of(), List.of(item));
-        transmit(
-                member,
-                PacketCodec.encode(packet, PacketCodec.encodedBytes(packet), self.clusterId(), member),
-                completed);
+    private Packet bare(Packet.Item item) {
+        List<Packet.Item> items =
+                Stream.concat(Stream.of(item), addresses.own().stream()).toList();
+        return new Packet(Form.SECOND, self.memberId(), true, Directories.NONE, 0, List.of(), items);
+    }
+
+    private byte[] encode(Packet packet, long member) {
+        return PacketCodec.encode(packet, PacketCodec.encodedBytes(packet), self.clusterId(), member);
     }
 
     private void transmit(long member, byte[] packet, List<Packet.Item> completed) {
@@ -236,8 +280,16 @@ final class Links {
                 observer.sends(chunk.message());
             }
         }
+        transmit(member, addresses.of(member), packet);
+    }
+
+    private void transmit(long member, String address, byte[] packet) {
+        if (addresses.areUsed && address.isEmpty()) {
+            jobs.warn("knows no address of member " + Long.toUnsignedString(member) + ": give it to Builder.address");
+            return;
+        }
         try {
-            transport.send(member, packet);
+            transport.send(member, address, packet);
         } catch (Throwable e) {
             jobs.warn("cannot send to member " + Long.toUnsignedString(member), e);
         }

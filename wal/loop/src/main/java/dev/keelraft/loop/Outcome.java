@@ -24,22 +24,33 @@ public final class Outcome<T> {
 
     private final Kind kind;
     private final @Nullable T result;
+    private final long index;
     private final long leader;
     private final String reason;
 
-    private Outcome(Kind kind, @Nullable T result, long leader, String reason) {
+    private Outcome(Kind kind, @Nullable T result, long index, long leader, String reason) {
         this.kind = kind;
         this.result = result;
+        this.index = index;
         this.leader = leader;
         this.reason = reason;
     }
 
-    static <T> Outcome<T> ok(T result) {
-        return new Outcome<>(Kind.OK, result, 0, "");
+    static <T> Outcome<T> ok(T result, long index) {
+        return new Outcome<>(Kind.OK, result, index, 0, "");
     }
 
     static <T> Outcome<T> failed(Kind kind, long leader, String reason) {
-        return new Outcome<>(kind, null, leader, reason);
+        return new Outcome<>(kind, null, 0, leader, reason);
+    }
+
+    /** Returns this failure for a request of another type. */
+    <U> Outcome<U> withoutResult() {
+        return failed(kind, leader, reason);
+    }
+
+    String reason() {
+        return reason;
     }
 
     /** Returns what the caller may conclude. */
@@ -57,6 +68,14 @@ public final class Outcome<T> {
             throw new IllegalStateException("this outcome has no result: " + this);
         }
         return result;
+    }
+
+    /**
+     * Returns the index of the command's or the change's entry, or that of the state which has answered; 0 unless the kind is
+     * {@link Kind#OK}. With this index, {@link AsyncLoop#query} sees no older state on any member.
+     */
+    public long index() {
+        return index;
     }
 
     /** Returns the member at which to try again, or 0 if none is known. {@link Kind#NOT_LEADER} always has one. */

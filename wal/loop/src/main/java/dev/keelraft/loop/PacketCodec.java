@@ -1,5 +1,7 @@
 package dev.keelraft.loop;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.CodedOutputStream;
 import dev.keelraft.loop.Packet.Form;
 import dev.keelraft.loop.Packet.Item;
@@ -16,6 +18,8 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
@@ -35,6 +39,9 @@ import java.util.zip.CRC32C;
  * 7 Ping, 8 Exclusion
  * 9 EntriesRequest  long firstIndex
  * 10 Entries      long firstIndex, and for each: long term, byte type, int length, the payload
+ * 11 Addresses    int digest, int count, and for each in the order of the ids: long member, long version, int length, UTF-8
+ * 12 Calls        long process, long term, long oldestNumber, long firstNumber, and for each: byte isAddition, int length, bytes
+ * 13 Answers      long process, and for each: long number, byte kind, long index, int length, the result or the reason
  * </pre>
  */
 @SuppressWarnings("ByteBufferBackingArray") // encode allocates the buffer.
@@ -44,6 +51,9 @@ final class PacketCodec {
 
     private static final List<EntryType> ENTRY_TYPES =
             List.of(EntryType.NORMAL, EntryType.CONF_CHANGE, EntryType.CONF_CHANGE_V2);
+
+    private static final List<Outcome.Kind> KINDS =
+            List.of(Outcome.Kind.OK, Outcome.Kind.UNAVAILABLE, Outcome.Kind.INVALID, Outcome.Kind.UNKNOWN);
 
     private static final byte VERSION = 1;
     private static final byte SECOND_FORM = 4;
@@ -67,6 +77,17 @@ final class PacketCodec {
                         case Packet.EntriesRequest _ -> 8;
                         case Packet.Entries(List<Entry> entries) ->
                             8 + 13 * entries.size() + (int) Entry.payloadBytes(entries);
+                        case Packet.Addresses addresses -> 4 + encodedBytes(addresses.byMember());
+                        case Packet.Calls calls ->
+                            32
+                                    + calls.calls().stream()
+                                            .mapToInt(call -> Packet.Call.HEAD_BYTES + call.bytes().length)
+                                            .sum();
+                        case Packet.Answers answers ->
+                            8
+                                    + answers.answers().stream()
+                                            .mapToInt(Packet.Answer::encodedBytes)
+                                            .sum();
                     };
         }
         return bytes + (isSecond ? 12 + Mark.BYTES * packet.marks().size() : 0);
@@ -133,7 +154,50 @@ final class PacketCodec {
                 }
                 yield 10;
             }
+            case Packet.Addresses addresses -> {
+                write(addresses.byMember(), out.putInt(addresses.digest()));
+                yield 11;
+            }
+            case Packet.Calls calls -> {
+                out.putLong(calls.process()).putLong(calls.term());
+                out.putLong(calls.oldestNumber()).putLong(calls.firstNumber());
+                calls.calls().forEach(call -> write(call.bytes(), out.put(byteOf(call.isAddition()))));
+                yield 12;
+            }
+            case Packet.Answers answers -> {
+                out.putLong(answers.process());
+                for (Packet.Answer answer : answers.answers()) {
+                    out.putLong(answer.number())
+                            .put((byte) KINDS.indexOf(answer.outcome().kind()));
+                    write(answer.bytes(), out.putLong(answer.outcome().index()));
+                }
+                yield 13;
+            }
         };
+    }
+
+    private static void write(byte[] bytes, ByteBuffer out) {
+        out.putInt(bytes.length).put(bytes);
+    }
+
+    private static int encodedBytes(Map<Long, Packet.Address> addresses) {
+        int bytes = 4;
+        for (Packet.Address address : addresses.values()) {
+            bytes += 20 + address.text().getBytes(UTF_8).length;
+        }
+        return bytes;
+    }
+
+    static byte[] encode(Map<Long, Packet.Address> addresses) {
+        ByteBuffer out = ByteBuffer.allocate(encodedBytes(addresses));
+        write(addresses, out);
+        return out.array();
+    }
+
+    private static void write(Map<Long, Packet.Address> addresses, ByteBuffer out) {
+        out.putInt(addresses.size());
+        addresses.forEach((member, address) ->
+                write(address.text().getBytes(UTF_8), out.putLong(member).putLong(address.version())));
     }
 
     private static void write(Message message, ByteBuffer out) {
@@ -213,8 +277,46 @@ final class PacketCodec {
             case 8 -> items.add(new Packet.Exclusion());
             case 9 -> items.add(new Packet.EntriesRequest(in.getLong()));
             case 10 -> items.add(new Packet.Entries(readEntries(in)));
+            case 11 -> items.add(new Packet.Addresses(in.getInt(), readAddresses(in)));
+            case 12 ->
+                items.add(new Packet.Calls(in.getLong(), in.getLong(), in.getLong(), in.getLong(), readCalls(in)));
+            case 13 -> items.add(new Packet.Answers(in.getLong(), readAnswers(in)));
             default -> {}
         }
+    }
+
+    static Map<Long, Packet.Address> readAddresses(ByteBuffer in) {
+        Map<Long, Packet.Address> addresses = new TreeMap<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            long member = in.getLong();
+            long version = in.getLong();
+            addresses.put(member, new Packet.Address(new String(readBytes(in, in.getInt()), UTF_8), version));
+        }
+        return addresses;
+    }
+
+    private static List<Packet.Call> readCalls(ByteBuffer in) {
+        List<Packet.Call> calls = new ArrayList<>();
+        while (in.hasRemaining()) {
+            calls.add(new Packet.Call(in.get() != 0, readBytes(in, in.getInt())));
+        }
+        return calls;
+    }
+
+    private static List<Packet.Answer> readAnswers(ByteBuffer in) {
+        List<Packet.Answer> answers = new ArrayList<>();
+        while (in.hasRemaining()) {
+            long number = in.getLong();
+            Outcome.Kind kind = KINDS.get(in.get());
+            long index = in.getLong();
+            byte[] bytes = readBytes(in, in.getInt());
+            answers.add(new Packet.Answer(
+                    number,
+                    kind == Outcome.Kind.OK
+                            ? Outcome.ok(bytes, index)
+                            : Outcome.failed(kind, 0, new String(bytes, UTF_8))));
+        }
+        return answers;
     }
 
     private static List<Entry> readEntries(ByteBuffer in) {
@@ -245,7 +347,8 @@ final class PacketCodec {
         return in;
     }
 
-    private static int checksumOf(byte[] bytes) {
+    /** Skips the first four bytes. */
+    static int checksumOf(byte[] bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, Integer.BYTES, bytes.length - Integer.BYTES);
         return (int) crc.getValue();

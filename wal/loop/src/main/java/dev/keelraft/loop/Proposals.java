@@ -56,11 +56,13 @@ final class Proposals<T> {
     }
 
     private void redirect(Request<T> request, String reason) {
-        long leader = node.leader();
-        request.end(
-                leader == 0 || leader == self
-                        ? Outcome.failed(UNAVAILABLE, 0, reason + "try again")
-                        : Outcome.failed(NOT_LEADER, leader, reason + "ask member " + Long.toUnsignedString(leader)));
+        request.end(redirection(node.leader(), self, reason));
+    }
+
+    static <T> Outcome<T> redirection(long leader, long self, String reason) {
+        return leader == 0 || leader == self
+                ? Outcome.failed(UNAVAILABLE, 0, reason + "try again")
+                : Outcome.failed(NOT_LEADER, leader, reason + "ask member " + Long.toUnsignedString(leader));
     }
 
     /** Returns the request of an applied entry, or null. No proposal of an earlier term can follow that entry. */

@@ -13,11 +13,13 @@ import dev.keelraft.loop.Requests.Request;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
 import java.util.Queue;
 
 /** The open reads of a member. */
@@ -26,6 +28,10 @@ final class Reads {
     private final Map<ReadPolicy, List<Request<byte[]>>> unasked = new EnumMap<>(ReadPolicy.class);
     private final Map<ByteBuffer, List<Request<byte[]>>> asked = new HashMap<>();
     private final Queue<Request<byte[]>> confirmed = new ArrayDeque<>();
+
+    /** The local reads, by the index that they wait for. */
+    private final Queue<Request<byte[]>> local = new PriorityQueue<>(Comparator.comparingLong(read -> read.index));
+
     private final RawNode node;
     private final Machine machine;
     private final Progress progress;
@@ -43,6 +49,18 @@ final class Reads {
 
     void add(Request<byte[]> read, ReadPolicy policy) {
         unasked.computeIfAbsent(policy, _ -> new ArrayList<>()).add(read);
+    }
+
+    void addLocal(Request<byte[]> read, long minIndex) {
+        read.index = minIndex;
+        local.add(read);
+    }
+
+    /** Forgets the local reads that were cancelled, or have timed out. */
+    void tick() {
+        List<Request<byte[]>> abandoned = new ArrayList<>();
+        local.removeIf(read -> read.outcome.isDone() && abandoned.add(read));
+        abandoned.forEach(Request::refuse);
     }
 
     /** The reads of a turn share one read index, and so a follower's question to its leader. A later read needs a new one. */
@@ -80,19 +98,28 @@ final class Reads {
     }
 
     boolean canServe() {
-        return !progress.isRestoring && !confirmed.isEmpty() && confirmed.element().index <= progress.index;
+        return canServe(confirmed) || canServe(local);
+    }
+
+    private boolean canServe(Queue<Request<byte[]>> reads) {
+        return !progress.isRestoring && !reads.isEmpty() && reads.element().index <= progress.index;
     }
 
     void serve(int maxCalls) {
-        for (int calls = 0; calls < maxCalls && canServe(); calls++) {
-            Outcome<byte[]> answer = query(confirmed.element().bytes);
-            confirmed.remove().end(answer);
+        serve(confirmed, maxCalls);
+        serve(local, maxCalls);
+    }
+
+    private void serve(Queue<Request<byte[]>> reads, int maxCalls) {
+        for (int calls = 0; calls < maxCalls && canServe(reads); calls++) {
+            Outcome<byte[]> answer = query(reads.element().bytes);
+            reads.remove().end(answer);
         }
     }
 
     private Outcome<byte[]> query(byte[] question) {
         try {
-            return Requests.copyOf(machine.query(question));
+            return Requests.copyOf(machine.query(question), progress.index);
         } catch (Throwable e) {
             jobs.stopIfFatal(e);
             return Outcome.failed(INVALID, 0, "the query has failed: " + e);
@@ -102,6 +129,7 @@ final class Reads {
     void endAll() {
         asked.values().forEach(confirmed::addAll);
         unasked.values().forEach(confirmed::addAll);
+        confirmed.addAll(local);
         confirmed.forEach(read -> read.fail(UNAVAILABLE, Requests.STOPPED));
     }
 }

@@ -18,4 +18,20 @@ public interface Transport {
     default int maxPacketBytes() {
         return Links.MAX_PACKET_BYTES;
     }
+
+    /** A transport that gets each address from the loop. The rules of {@link Transport} hold. */
+    @FunctionalInterface
+    interface ByAddress {
+        /**
+         * Sends a packet, or drops it.
+         *
+         * @param address the newest one that this member knows. The loop never parses an address
+         */
+        void send(long member, String address, byte[] packet);
+
+        /** See {@link Transport#maxPacketBytes}. */
+        default int maxPacketBytes() {
+            return Links.MAX_PACKET_BYTES;
+        }
+    }
 }

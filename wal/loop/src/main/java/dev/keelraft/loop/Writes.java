@@ -22,6 +22,7 @@ final class Writes {
     private final Observer observer;
     private long waitingBytes;
     private boolean isWriting;
+    private long ticksOfOpenWrite;
 
     Writes(Wal wal, Jobs jobs, Observer observer) {
         this.wal = wal;
@@ -41,6 +42,14 @@ final class Writes {
 
     boolean takesEntries() {
         return waitingBytes < MAX_WAITING_BYTES;
+    }
+
+    void tick() {
+        ticksOfOpenWrite += isWriting ? 1 : 0;
+    }
+
+    long ticksOfOpenWrite() {
+        return ticksOfOpenWrite;
     }
 
     void maybeWrite() {
@@ -65,6 +74,7 @@ final class Writes {
                     write.then().run();
                 }
                 isWriting = false;
+                ticksOfOpenWrite = 0;
             });
         });
     }

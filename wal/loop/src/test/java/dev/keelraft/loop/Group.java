@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,11 +30,13 @@ import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Collectors;
 
 /** Runs several loops on one queue of jobs. Member 1 leads, and time passes only when a test ticks. */
 final class Group {
@@ -42,6 +45,7 @@ final class Group {
 
     final Queue<Runnable> jobs = new ArrayDeque<>();
     final List<String> warnings = new ArrayList<>();
+    final List<String> events = new ArrayList<>();
     private final Map<Long, Member> members = new TreeMap<>();
     private final Dice dice = new Dice(1);
     List<Long> founders = List.of();
@@ -53,9 +57,15 @@ final class Group {
     Consumer<Runnable> network = jobs::add;
 
     Consumer<RaftConfig.Builder> settings = builder -> {};
+    BiConsumer<Long, AsyncLoop.Builder> options = (_, _) -> {};
     Compaction compaction = keeping(false);
     LongUnaryOperator retention = new Compaction() {}::retainFrom;
     LongSupplier clock = () -> 0;
+
+    /** Whether the loops keep the addresses. Member N listens at "at-N", unless it has moved. */
+    boolean usesAddresses;
+
+    final Map<Long, String> moved = new HashMap<>();
 
     /** A snapshot has this many further bytes. */
     int paddingBytes;
@@ -82,7 +92,7 @@ final class Group {
         };
     }
 
-    final class Member implements Transport, Observer {
+    final class Member implements Transport, Transport.ByAddress, Observer {
         final WalDisk disk;
         final Wal wal;
         final Tally machine;
@@ -119,9 +129,14 @@ final class Group {
                     return retention.applyAsLong(snapshotIndex);
                 }
             };
+            Map<Long, String> first =
+                    founders.stream().collect(Collectors.toMap(founder -> founder, founder -> "at-" + founder));
+            AsyncLoop.Builder builder = usesAddresses
+                    ? AsyncLoop.builder(config.build(), first, machine, this).address(id, addressOf(id))
+                    : AsyncLoop.builder(config.build(), founders, machine, this);
+            options.accept(id, builder);
             try {
-                loop = AsyncLoop.builder(config.build(), founders, machine, this)
-                        .compaction(current)
+                loop = builder.compaction(current)
                         .clock(() -> clock.getAsLong())
                         .warnings(warnings::add)
                         .start(wal, jobs::add, this::runOnDisk);
@@ -133,6 +148,18 @@ final class Group {
         @Override
         public void send(long member, byte[] packet) {
             Group.this.send(member, packet);
+        }
+
+        @Override
+        public void send(long member, String address, byte[] packet) {
+            if (address.equals(addressOf(member))) {
+                send(member, packet);
+            }
+        }
+
+        @Override
+        public void logs(String line) {
+            events.add(line);
         }
 
         @Override
@@ -166,6 +193,10 @@ final class Group {
         int keptEntries() {
             return (int) (wal.storage().lastIndex() - wal.storage().firstIndex() + 1);
         }
+    }
+
+    String addressOf(long id) {
+        return moved.getOrDefault(id, "at-" + id);
     }
 
     private void send(long to, byte[] bytes) {
@@ -260,6 +291,25 @@ final class Group {
         isLost = (to, packet) -> to == id || packet.from() == id;
     }
 
+    /** Lets one member's messages reach another one as the last release would send them. */
+    void showFirstForm(long from, long to) {
+        isLost = (receiver, packet) -> {
+            if (receiver != to || packet.from() != from) {
+                return false;
+            }
+            List<Packet.Item> items = packet.items().stream()
+                    .filter(Packet.Raft.class::isInstance)
+                    .toList();
+            member(to)
+                    .loop
+                    .receive(encode(
+                            new Packet(Packet.Form.FIRST, from, true, packet.directories(), 0, List.of(), items),
+                            1,
+                            to));
+            return true;
+        };
+    }
+
     void heal() {
         isLost = (to, packet) -> false;
     }
@@ -307,6 +357,15 @@ final class Group {
         runJobs();
         assertThat(future).isDone();
         return future.join();
+    }
+
+    /** Ticks until a future is done. */
+    <T> T awaited(CompletableFuture<T> future) {
+        runJobs();
+        for (int tick = 0; tick < 300 && !future.isDone(); tick++) {
+            tick(1);
+        }
+        return settled(future);
     }
 
     void tick(int count) {

@@ -32,6 +32,11 @@ public interface Observer {
 
     default void restored(Snapshot snapshot) {}
 
+    /** Reports an election, a snapshot or a change of the members. */
+    default void logs(String line) {
+        System.getLogger("dev.keelraft.loop").log(System.Logger.Level.INFO, line);
+    }
+
     default void stopped() {}
 
     default void failed(Throwable cause) {}

@@ -1,6 +1,7 @@
 package dev.keelraft.loop.simulation;
 
 import dev.keelraft.ReadPolicy;
+import dev.keelraft.loop.Leadership;
 import dev.keelraft.loop.Outcome;
 import dev.keelraft.loop.Outcome.Kind;
 import java.nio.ByteBuffer;
@@ -9,13 +10,22 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** The one sequence of commands that all members must apply. It judges each outcome by that sequence. */
 final class History {
+    /** While its process runs, each write ends within this time, whatever has happened to its packets. */
+    private static final long MAX_WRITE_MICROS = 60 * World.SECOND;
+
+    private record Command(long number, long index, long term) {}
+
     private final World world;
-    private final List<Long> commands = new ArrayList<>();
+    private final List<Command> commands = new ArrayList<>();
+    private final NavigableSet<Long> ledTerms = new TreeSet<>();
     private final Map<Long, Integer> positions = new HashMap<>();
     private final Set<Long> refused = new HashSet<>();
     private long lastCommand;
@@ -34,24 +44,56 @@ final class History {
         commands.subList(size, commands.size()).clear();
         positions.values().removeIf(position -> position >= size);
         refused.clear();
+        ledTerms.clear();
         acknowledged = Math.min(acknowledged, size);
     }
 
-    void applies(Server server, int position, long command) {
+    void leads(Server server, long term) {
+        world.check(ledTerms.add(term), "two leaderships have the term " + term);
+        world.check(
+                server.count == commands.size() || commands.get(server.count).term() >= term,
+                server + " leads without all commands of the earlier terms");
+    }
+
+    void applies(Server server, long index, long term, ByteBuffer payload) {
+        int position = server.count;
+        long command = payload.getLong();
+        long ledTerm = payload.getLong();
         if (position == commands.size()) {
             world.check(positions.put(command, position) == null, "command " + command + " is applied twice");
             world.check(!refused.contains(command), "the refused command " + command + " is applied");
-            commands.add(command);
+            world.check(ledTerms.higher(term) == null, "command " + command + " follows a later leadership");
+            world.check(ledTerm == 0 || ledTerm == term, "command " + command + " is of a former leadership");
+            commands.add(new Command(command, index, term));
         }
         world.check(
-                position < commands.size() && commands.get(position) == command,
+                position < commands.size() && commands.get(position).equals(new Command(command, index, term)),
                 server + " applies command " + command + " in place of another");
     }
 
     CompletableFuture<Outcome<byte[]>> write(Server server, int bytes) {
+        return write(server, bytes, 0, server.loop::propose);
+    }
+
+    CompletableFuture<Outcome<byte[]>> write(Server server, Leadership leadership) {
+        return write(server, 20, leadership.term(), leadership::propose);
+    }
+
+    private CompletableFuture<Outcome<byte[]>> write(
+            Server server, int bytes, long ledTerm, Function<byte[], CompletableFuture<Outcome<byte[]>>> call) {
         long command = ++lastCommand;
-        byte[] payload = ByteBuffer.allocate(bytes).putLong(command).array();
-        return server.loop.propose(payload).whenComplete((outcome, _) -> judge(server, command, outcome));
+        byte[] payload =
+                ByteBuffer.allocate(bytes).putLong(command).putLong(ledTerm).array();
+        CompletableFuture<Outcome<byte[]>> written = call.apply(payload).whenComplete((outcome, _) -> {
+            judge(server, command, outcome);
+            world.check(ledTerm != 0 || outcome.kind() != Kind.INVALID, "command " + command + " is " + outcome);
+        });
+        world.in(
+                MAX_WRITE_MICROS,
+                () -> world.check(
+                        written.isDone() || !world.running.containsValue(server),
+                        "command " + command + " does not end"));
+        return written;
     }
 
     private void judge(Server server, long command, Outcome<byte[]> outcome) {
@@ -63,7 +105,6 @@ final class History {
             world.check(!positions.containsKey(command), "the applied command " + command + " is " + outcome);
             refused.add(command);
         }
-        world.check(outcome.kind() != Kind.INVALID, "command " + command + " is " + outcome);
         world.check(outcome.kind() != Kind.NOT_LEADER || outcome.leader() != 0, "NOT_LEADER names no leader");
     }
 
@@ -76,8 +117,27 @@ final class History {
         });
     }
 
+    /** It waits for an acknowledged command, or for the entry after it. */
+    CompletableFuture<Outcome<byte[]>> readLocally(Server server) {
+        long minIndex = acknowledged == 0 || world.dice.nextBoolean()
+                ? 0
+                : commands.get((int) acknowledged - 1).index() + world.dice.nextInt(2);
+        return server.loop.query(new byte[1], minIndex).whenComplete((outcome, _) -> {
+            if (outcome.kind() == Kind.OK) {
+                countIn(server, outcome);
+                world.check(outcome.index() >= minIndex, server + " reads a state before index " + minIndex);
+            }
+        });
+    }
+
+    /** Also checks that the outcome tells the index of that state. */
     private long countIn(Server server, Outcome<byte[]> outcome) {
         world.check(server.isTrue, server + " serves from a wrong directory");
-        return ByteBuffer.wrap(outcome.result()).getLong();
+        int count = (int) ByteBuffer.wrap(outcome.result()).getLong();
+        world.check(
+                (count == 0 || commands.get(count - 1).index() <= outcome.index())
+                        && (count == commands.size() || commands.get(count).index() > outcome.index()),
+                server + " answers with " + count + " commands at index " + outcome.index());
+        return count;
     }
 }

@@ -37,7 +37,9 @@ final class Incidents {
         RESCUE,
         IMPORT,
         LARGE_COMMANDS,
-        BROKEN_TRANSFER
+        BROKEN_TRANSFER,
+        BROKEN_REPLACEMENT,
+        MOVES
     }
 
     private final World world;
@@ -84,6 +86,8 @@ final class Incidents {
             case IMPORT -> importCommands();
             case LARGE_COMMANDS -> writeLargeCommands();
             case BROKEN_TRANSFER -> breakTransfer();
+            case BROKEN_REPLACEMENT -> breakReplacement();
+            case MOVES -> move();
         }
     }
 
@@ -119,6 +123,32 @@ final class Incidents {
         operator.disks.putAll(backup);
         world.history.cutTo(size);
         operator.startStopped();
+    }
+
+    /** Members crash while one is replaced, and the operator repeats the call. */
+    private void breakReplacement() {
+        operator.growTo(world.dice.between(1, 3));
+        long replaced = world.oneOf(operator.members().voters());
+        long id = operator.startNew(++operator.lastId).id;
+        for (int i = 0; i < 3; i++) {
+            var _ = operator.beginAddition(id, replaced);
+            pause(world.oneOf(List.of(5, 150, 500)));
+            operator.end(world.oneOf(List.copyOf(operator.disks.keySet())));
+            operator.startStopped();
+        }
+        operator.addVoter(id, replaced);
+    }
+
+    /** The founders' addresses in each builder stay the first ones. */
+    private void move() {
+        for (long id : List.copyOf(operator.disks.keySet())) {
+            operator.end(id);
+            world.moved.put(id, "moved-" + world.dice.nextInt(1000));
+            operator.startStopped();
+            operator.settle();
+            world.pass(SECOND);
+        }
+        crash();
     }
 
     // Wrong directories

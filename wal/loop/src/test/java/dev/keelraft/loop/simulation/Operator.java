@@ -2,6 +2,7 @@ package dev.keelraft.loop.simulation;
 
 import static dev.keelraft.loop.simulation.World.MILLI;
 import static dev.keelraft.loop.simulation.World.SECOND;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.loop.Outcome;
 import dev.keelraft.loop.Outcome.Kind;
@@ -52,7 +53,14 @@ final class Operator {
             for (Server server : all) {
                 var _ = world.history.write(server, 20);
             }
-            var _ = world.history.read(world.oneOf(all));
+            Server any = world.oneOf(all);
+            var _ = world.history.read(any);
+            if (any.isTrue) {
+                var _ = world.history.readLocally(any);
+            }
+            if (!any.leaderships.isEmpty()) {
+                var _ = world.history.write(any, world.oneOf(any.leaderships));
+            }
         }
         world.in(70 * MILLI, this::runClients);
     }
@@ -147,11 +155,35 @@ final class Operator {
                 "all members catch up",
                 PATIENCE,
                 () -> world.running.values().stream().allMatch(server -> server.count >= count));
+        world.await(
+                "all members are healthy",
+                PATIENCE,
+                () -> world.running.values().stream()
+                        .allMatch(server -> server.loop.health().problem().isEmpty()));
         awaitService();
     }
 
     void change(Change... changes) {
-        insist(List.of(changes) + " is done", () -> leader().loop.changeMembers(ConfChange.of(changes)));
+        ConfChange plain = ConfChange.of(changes);
+        byte[] address = world.addressOf(changes[0].nodeId()).getBytes(UTF_8);
+        ConfChange change = new ConfChange(plain.form(), plain.id(), plain.transition(), plain.changes(), address);
+        insist(List.of(changes) + " is done", () -> leader().loop.changeMembers(change));
+    }
+
+    /** Calls any member that takes the call. */
+    CompletableFuture<Outcome<ConfState>> beginAddition(long id, long replaced) {
+        Server asked = world.forwards ? world.oneOf(List.copyOf(world.running.values())) : leader();
+        return asked.loop.addVoter(id, world.addressOf(id), replaced).whenComplete((outcome, _) -> {
+            world.check(outcome.kind() != Kind.INVALID, "the addition of " + id + " is " + outcome);
+            if (outcome.kind() == Kind.OK) {
+                List<Long> voters = outcome.result().voters();
+                world.check(voters.contains(id) && !voters.contains(replaced), "the addition ends with " + voters);
+            }
+        });
+    }
+
+    void addVoter(long id, long replaced) {
+        insist(id + " replaces " + replaced, () -> beginAddition(id, replaced));
     }
 
     long addLearner() {
@@ -161,10 +193,14 @@ final class Operator {
 
     void growTo(int voters) {
         while (members().voters().size() < voters) {
-            long id = members().learners().isEmpty()
-                    ? startNew(addLearner()).id
-                    : members().learners().getFirst();
-            change(new Change(ChangeType.ADD_VOTER, id));
+            if (members().learners().isEmpty() && world.dice.nextBoolean()) {
+                addVoter(startNew(++lastId).id, 0);
+            } else {
+                long id = members().learners().isEmpty()
+                        ? startNew(addLearner()).id
+                        : members().learners().getFirst();
+                change(new Change(ChangeType.ADD_VOTER, id));
+            }
             settle();
         }
     }
@@ -172,6 +208,6 @@ final class Operator {
     /** Follows the advice of a refused directory. */
     void replace(long lost) {
         disks.remove(lost);
-        change(new Change(ChangeType.ADD_VOTER, startNew(addLearner()).id), new Change(ChangeType.REMOVE, lost));
+        addVoter(startNew(++lastId).id, lost);
     }
 }

@@ -7,9 +7,11 @@ import dev.keelraft.RawNode;
 import dev.keelraft.Status;
 import dev.keelraft.loop.AsyncLoop;
 import dev.keelraft.loop.Compaction;
+import dev.keelraft.loop.Leadership;
 import dev.keelraft.loop.Machine;
 import dev.keelraft.loop.Transport;
 import dev.keelraft.loop.internal.Observer;
+import dev.keelraft.model.Entry;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.testkit.WalDisk;
@@ -19,12 +21,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.stream.Collectors;
 
 /** One process of a member, with the threads of the tutorial. Its state counts the commands, and each of its calls takes time. */
-final class Server implements Machine, Transport, Compaction, Observer {
+final class Server implements Machine, Transport, Transport.ByAddress, Compaction, Observer {
     static final int ENTRIES_PER_SNAPSHOT = 150;
 
     /** One job may have so many calls of the machine. */
@@ -37,6 +42,9 @@ final class Server implements Machine, Transport, Compaction, Observer {
 
     /** False if its directory is wrong. */
     final boolean isTrue;
+
+    /** All of this process, in their order. */
+    final List<Leadership> leaderships = new ArrayList<>();
 
     int count;
     int restores;
@@ -51,6 +59,7 @@ final class Server implements Machine, Transport, Compaction, Observer {
     private boolean isKilled;
     private boolean isAboutToRestore;
     private boolean isRestoring;
+    private long entryTerm;
     private long busyUntil;
     private int calls;
     private int callsSinceCapture;
@@ -66,7 +75,13 @@ final class Server implements Machine, Transport, Compaction, Observer {
                 .asyncStorageWrites(true)
                 .applyBeforeSync(true)
                 .build();
-        loop = AsyncLoop.builder(config, founders, this, this)
+        Map<Long, String> first =
+                founders.stream().collect(Collectors.toMap(founder -> founder, founder -> "at-" + founder));
+        AsyncLoop.Builder builder = world.usesAddresses
+                ? AsyncLoop.builder(config, first, this, this).address(id, world.addressOf(id))
+                : AsyncLoop.builder(config, founders, this, this);
+        loop = (world.forwards ? builder.forwarding() : builder)
+                .onLeadership(this::lead)
                 .compaction(this)
                 .warnings(world.warnings::add)
                 .start(wal, this::runOnLoop, this::runOnDisk);
@@ -110,6 +125,22 @@ final class Server implements Machine, Transport, Compaction, Observer {
         return node.orElseThrow().leader() == id;
     }
 
+    private void lead(Leadership leadership) {
+        checkEndedBefore(leadership.term());
+        leaderships.add(leadership);
+        if (isTrue) {
+            world.history.leads(this, leadership.term());
+        }
+    }
+
+    private void checkEndedBefore(long term) {
+        world.check(
+                leaderships.isEmpty()
+                        || leaderships.getLast().term() >= term
+                        || leaderships.getLast().ended().isDone(),
+                this + " has not ended its leadership before term " + term);
+    }
+
     // The threads
 
     private void runOnLoop(Runnable job) {
@@ -151,7 +182,21 @@ final class Server implements Machine, Transport, Compaction, Observer {
 
     @Override
     public void send(long member, byte[] packet) {
-        world.send(id, member, packet, calls * world.callMicros);
+        send(member, world.addressOf(member), packet);
+    }
+
+    @Override
+    public void send(long member, String address, byte[] packet) {
+        world.send(id, member, address, packet, calls * world.callMicros);
+    }
+
+    @Override
+    public void logs(String line) {}
+
+    @Override
+    public void applied(Entry entry) {
+        entryTerm = entry.term();
+        checkEndedBefore(entryTerm);
     }
 
     @Override
@@ -175,7 +220,7 @@ final class Server implements Machine, Transport, Compaction, Observer {
     @Override
     public byte[] apply(long index, byte[] command) {
         if (isTrue) {
-            world.history.applies(this, count, ByteBuffer.wrap(command).getLong());
+            world.history.applies(this, index, entryTerm, ByteBuffer.wrap(command));
         }
         count++;
         mostCallsWithoutCapture = Math.max(mostCallsWithoutCapture, ++callsSinceCapture);

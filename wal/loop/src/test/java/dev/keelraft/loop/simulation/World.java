@@ -25,6 +25,12 @@ final class World {
     final int diskThreads;
     final long callMicros;
     final long restoreMicros;
+    final boolean usesAddresses;
+    final boolean forwards;
+
+    /** Member N listens at "at-N", unless it has moved. */
+    final Map<Long, String> moved = new HashMap<>();
+
     final NavigableMap<Long, Server> running = new TreeMap<>();
     final List<String> warnings = new ArrayList<>();
     final History history = new History(this);
@@ -55,6 +61,12 @@ final class World {
         diskThreads = oneOf(List.of(1, 3));
         callMicros = oneOf(List.of(0, 50, 1000));
         restoreMicros = oneOf(List.of(0L, SECOND, 8 * SECOND));
+        usesAddresses = dice.nextBoolean();
+        forwards = dice.nextBoolean();
+    }
+
+    String addressOf(long id) {
+        return moved.getOrDefault(id, "at-" + id);
     }
 
     <T> T oneOf(List<T> values) {
@@ -96,7 +108,7 @@ final class World {
     }
 
     /** Sends a packet after a delay. Each link drops what exceeds its queue. */
-    void send(long from, long to, byte[] packet, long delay) {
+    void send(long from, long to, String address, byte[] packet, long delay) {
         check(packet.length <= maxPacketBytes, "member " + from + " sends a packet of " + packet.length + " bytes");
         long bytesPerMilli = to == slowMember ? 100 : 50_000;
         long begins = Math.max(now + delay, busyUntil.getOrDefault(List.of(from, to), 0L));
@@ -106,9 +118,10 @@ final class World {
         long ends = begins + packet.length * MILLI / bytesPerMilli;
         busyUntil.put(List.of(from, to), ends);
         for (int copies = dice.chance(lossPermille) ? 2 * dice.nextInt(2) : 1; copies > 0; copies--) {
-            in(ends - now + 200 + dice.nextInt(jitterMicros), () -> {
+            long lateMicros = copies == 2 ? oneOf(List.of(0L, 50 * MILLI, 900 * MILLI)) : 0;
+            in(ends - now + 200 + lateMicros + dice.nextInt(jitterMicros), () -> {
                 Server receiver = running.get(to);
-                if (receiver != null && !isCut.test(from, to)) {
+                if (receiver != null && address.equals(addressOf(to)) && !isCut.test(from, to)) {
                     receiver.loop.receive(packet);
                 }
             });
@@ -117,7 +130,7 @@ final class World {
 
     @Override
     public String toString() {
-        return "packets of %d bytes, a queue of %d, loss %d, jitter %d, %d disk threads, calls of %d, restores of %d; running %s; warnings %s"
+        return "packets of %d bytes, a queue of %d, loss %d, jitter %d, %d disk threads, calls of %d, restores of %d, addresses %b, forwarding %b; running %s; warnings %s"
                 .formatted(
                         maxPacketBytes,
                         maxQueueBytes,
@@ -126,6 +139,8 @@ final class World {
                         diskThreads,
                         callMicros,
                         restoreMicros,
+                        usesAddresses,
+                        forwards,
                         running.values(),
                         warnings.subList(Math.max(0, warnings.size() - 3), warnings.size()));
     }

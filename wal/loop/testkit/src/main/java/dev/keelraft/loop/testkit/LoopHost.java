@@ -5,6 +5,7 @@ import dev.keelraft.ReadPolicy;
 import dev.keelraft.Ready;
 import dev.keelraft.loop.AsyncLoop;
 import dev.keelraft.loop.Compaction;
+import dev.keelraft.loop.Leadership;
 import dev.keelraft.loop.Outcome;
 import dev.keelraft.loop.Transport;
 import dev.keelraft.loop.internal.Observer;
@@ -38,13 +39,19 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     private final AsyncLoop loop;
     private Optional<RawNode> node = Optional.empty();
     private Optional<WipedFounder> wiped = Optional.empty();
+    private Optional<Leadership> leadership = Optional.empty();
     private List<Message> inNextPacket = List.of();
     private final int maxPacketBytes;
     private boolean isAboutToRestore;
     private long clockTicks;
 
     LoopHost(Site site) {
-        this(site, new Program() {});
+        this(site, new Program() {
+            @Override
+            public boolean forwards() {
+                return WalDisk.walOf(site.log()).incarnation().hashCode() % 2 == 0;
+            }
+        });
     }
 
     LoopHost(Site site, Program program) {
@@ -55,8 +62,10 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         maxPacketBytes = PACKET_LIMITS.get(dice.nextInt(PACKET_LIMITS.size()));
         int paddingBytes = dice.chance(200) ? dice.nextInt(Math.min(MAX_PADDING_BYTES, 3 * maxPacketBytes)) : 0;
         machine = new SiteMachine(site.machine(), paddingBytes);
+        AsyncLoop.Builder builder = AsyncLoop.builder(site.config(), site.founders(), machine, this);
         try {
-            loop = AsyncLoop.builder(site.config(), site.founders(), machine, this)
+            loop = (program.forwards() ? builder.forwarding() : builder)
+                    .onLeadership(this::lead)
                     .compaction(this)
                     .clock(() -> clockTicks)
                     .warnings(line -> {})
@@ -65,6 +74,20 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
             throw new UncheckedIOException(e);
         }
         program.start(loop, wal);
+    }
+
+    private void lead(Leadership next) {
+        if (leadership
+                .filter(last -> !last.ended().isDone() || last.term() >= next.term())
+                .isPresent()) {
+            site.violated("LEADERSHIP", "that of term " + next.term() + " begins before the last one has ended");
+        }
+        leadership = Optional.of(next);
+        try {
+            program.lead(next);
+        } catch (RuntimeException | Error e) { // The loop would only warn.
+            site.later(0, () -> failed(e));
+        }
     }
 
     /** Some captures take so long to write that a leader's snapshot overtakes them. Some restores take as long. */
@@ -115,12 +138,21 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
 
     @Override
     public void submit(byte[] command, Reply reply) {
-        answer(loop.propose(command), reply);
+        Optional<Leadership> own = leadership.filter(last -> !last.ended().isDone() && dice.chance(200));
+        answer(own.isPresent() ? own.get().propose(command) : loop.propose(command), reply);
     }
 
+    /** A local read at the index of a linearizable one is linearizable too. */
     @Override
     public void query(byte[] question, boolean lease, Reply reply) {
-        answer(loop.read(question, lease ? ReadPolicy.LEASE : ReadPolicy.LINEARIZABLE), reply);
+        CompletableFuture<Outcome<byte[]>> read =
+                loop.read(question, lease ? ReadPolicy.LEASE : ReadPolicy.LINEARIZABLE);
+        answer(
+                dice.chance(200)
+                        ? read.thenCompose(
+                                first -> first.kind() == Outcome.Kind.OK ? loop.query(question, first.index()) : read)
+                        : read,
+                reply);
     }
 
     /** Answers in a job of its own, because a future would swallow what the simulator throws. */
@@ -229,6 +261,9 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         machine.isAt(snapshot.index());
         site.restored(snapshot);
     }
+
+    @Override
+    public void logs(String line) {}
 
     @Override
     public void stopped() {

@@ -58,6 +58,9 @@ final class WipedFounder implements Transport, Observer {
     }
 
     @Override
+    public void logs(String line) {}
+
+    @Override
     public void appends(Ready ready) {
         site.later(0, () -> {
             throw new IllegalStateException("a member that has lost its directory takes part in its group again");
