@@ -19,7 +19,7 @@ import javax.crypto.spec.SecretKeySpec;
  * second one that also covers the body. The first lets a member refuse a stranger before it reads the body.
  */
 final class MembersKey {
-    final String secret;
+    private final String secret;
 
     /** Members whose directories are in one folder share the file. The first one creates it, for its owner alone. */
     MembersKey(Path file) throws IOException {

@@ -20,6 +20,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ForkJoinPool;
@@ -37,6 +38,7 @@ class LinksTest {
     private final HttpServer stranger =
             HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     private final List<Headers> seenByStranger = new CopyOnWriteArrayList<>();
+    private final List<String> seenByMember = new CopyOnWriteArrayList<>();
     private final Path keyFile;
     private final Flags flags;
     private final Links links;
@@ -49,7 +51,12 @@ class LinksTest {
                 "--founders=1=" + member.getAddress().getPort() + ",2="
                         + stranger.getAddress().getPort());
         links = new Links(flags);
-        member.createContext("/", request -> reply(request, links.serve(request, body -> new Answer(200, body))));
+        member.createContext(
+                "/",
+                request -> reply(request, links.serve(request, body -> {
+                    seenByMember.add(new String(body, UTF_8));
+                    return new Answer(200, "");
+                })));
         stranger.createContext("/", request -> {
             seenByStranger.add(request.getRequestHeaders());
             reply(request, new Answer(200, "welcome"));
@@ -65,11 +72,8 @@ class LinksTest {
     }
 
     @Test
-    void another_program_gets_no_key_and_its_answer_does_not_count() {
-        assertThat(post(links, 2, "take ann"))
-                .startsWith("504")
-                .contains("another program")
-                .doesNotContain("welcome");
+    void another_program_gets_no_key() {
+        post(links, 2, "take ann");
         assertThat(seenByStranger.getFirst().entrySet()).asString().doesNotContain(KEY);
     }
 
@@ -80,20 +84,10 @@ class LinksTest {
                         "take ann", "Member-Proof", seenByStranger.getFirst().getFirst("Member-Proof")))
                 .isEqualTo(403);
 
-        String proof = new MembersKey(keyFile).prove(flags.cluster() + " 1 /raft/command", "take ann".getBytes(UTF_8));
+        String proof = new MembersKey(keyFile)
+                .prove(flags.cluster() + " " + flags.address() + " /raft/join", "take ann".getBytes(UTF_8));
         assertThat(statusAtMember("take ann", "Member-Proof", proof)).isEqualTo(200);
         assertThat(statusAtMember("take eve", "Member-Proof", proof)).isEqualTo(403);
-    }
-
-    @Test
-    void a_member_that_sends_the_key_gets_the_key_and_needs_no_proof() throws Exception {
-        assertThat(statusAtMember("take ann", "Member-Key", "another key, as long"))
-                .isEqualTo(403);
-        assertThat(post(links, 2, "take ann")).startsWith("504");
-
-        assertThat(statusAtMember("take ann", "Member-Key", KEY)).isEqualTo(200);
-        assertThat(post(links, 2, "take ann")).isEqualTo("200 welcome");
-        assertThat(seenByStranger.getLast().getFirst("Member-Key")).isEqualTo(KEY);
     }
 
     @Test
@@ -110,10 +104,9 @@ class LinksTest {
             }
             begun.acquireUninterruptibly(threads);
 
-            assertThat(post(links, 1, "echo")).isEqualTo("200 echo");
             for (int packet = 1; packet <= 2; packet++) {
                 int sent = packet;
-                links.send(2, new byte[] {1});
+                links.send(2, addressOf(2), new byte[] {1});
                 Await.that("packet " + sent, () -> seenByStranger.size() == sent);
             }
         } finally {
@@ -124,7 +117,8 @@ class LinksTest {
     @Test
     void a_key_as_an_editor_saves_it_works_or_its_first_invalid_byte_is_named() throws IOException {
         Files.writeString(keyFile, "\uFEFF" + KEY + " \r\n");
-        assertThat(post(new Links(flags), 1, "")).isEqualTo("200 ");
+        post(new Links(flags), 1, "take ann");
+        assertThat(seenByMember).containsExactly("take ann");
 
         Files.writeString(keyFile, KEY, UTF_16);
         assertThatThrownBy(() -> new Links(flags)).hasMessageContainingAll(keyFile.toString(), "ASCII", "0xFE");
@@ -132,14 +126,16 @@ class LinksTest {
         assertThatThrownBy(() -> new Links(flags)).hasMessageContainingAll("one word", "0x0A");
     }
 
-    private static String post(Links from, long to, String body) {
-        CompletableFuture<Answer> answer = from.post(to, "/raft/command", body.getBytes(UTF_8));
-        Await.that("the answer", answer::isDone);
-        return answer.join().status() + " " + new String(answer.join().body(), UTF_8);
+    private void post(Links from, long to, String body) {
+        from.post(addressOf(to), "/raft/join", body.getBytes(UTF_8));
+    }
+
+    private String addressOf(long id) {
+        return Objects.requireNonNull(flags.founders().get(id));
     }
 
     private int statusAtMember(String body, String header, String value) throws Exception {
-        URI uri = flags.uriOf(1, "/raft/command");
+        URI uri = URI.create("http://" + flags.address() + "/raft/join");
         HttpRequest request = HttpRequest.newBuilder(uri)
                 .headers("Founders", flags.cluster(), header, value)
                 .POST(HttpRequest.BodyPublishers.ofString(body))

@@ -6,10 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import dev.keelraft.loop.Compaction;
-import dev.keelraft.loop.Outcome;
-import dev.keelraft.model.ConfChange;
-import dev.keelraft.model.ConfChange.Change;
-import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.loop.Leadership;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
@@ -32,8 +29,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +45,7 @@ class MemberTest {
     private final Map<Integer, Member> members = new TreeMap<>();
     private final List<String> founders = new ArrayList<>();
 
+    private final List<Leadership> leaderships = new CopyOnWriteArrayList<>();
     private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
     private final PrintStream standardError = System.err;
 
@@ -111,6 +109,8 @@ class MemberTest {
             --id 1 --data d --founders 1=127.0.0.1:7/x  | invalid address '127.0.0.1:7/x'
             --id 1 --data d --founders 1=db_1:7001      | the character '_'
             --id 1 --data d --founders 1=70001          | invalid address '70001'
+            --id x --data d --founders 1=7001           | invalid id 'x'
+            --id 2 --data d --founders 1=1 --address b  | invalid address 'b'
             --id 1 --data d --first-start=true          | --first-start takes no value
             """)
     void a_wrong_flag_is_named(String flags, String problem) {
@@ -138,6 +138,8 @@ class MemberTest {
         assertThat(Flags.parse("--id=1", "--data=d", "--founders=1=192.0.2.1:7001", "--plaintext")
                         .ownAddress())
                 .hasToString("/192.0.2.1:7001");
+        assertThatThrownBy(Flags.parse("--id=1", "--data=d", "--founders=1=1", "--address=0.0.0.0:1")::ownAddress)
+                .hasMessageContaining("cannot reach 0.0.0.0:1");
     }
 
     @Test
@@ -179,7 +181,7 @@ class MemberTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/raft/command", "/raft/packets", "/raft/replace", "/%72aft/command"})
+    @ValueSource(strings = {"/raft/packets", "/raft/join", "/%72aft/join"})
     void no_client_reaches_a_route_of_the_members(String path) throws Exception {
         choosePorts(1);
         start(1, "--first-start");
@@ -225,35 +227,50 @@ class MemberTest {
         stop(1002);
         Files.move(directory.resolve("m2"), directory.resolve("wiped"));
         Files.move(directory.resolve("lost"), directory.resolve("m2"));
-        assertThat(start(2).loop.stopped()).succeedsWithin(Await.PATIENCE);
-        assertThat(errors.toString(UTF_8)).contains("member 1002 has replaced member 2");
+        start(1);
+        start(2);
+        Await.that("the refusal", () -> errors.toString(UTF_8).contains("member 2 was removed: use a new id"));
     }
 
     @Test
-    @LongRun
-    void a_replacement_with_too_low_an_id_says_so_and_stops() throws IOException {
-        choosePorts(2);
+    void a_group_grows_and_a_member_moves() throws IOException {
+        choosePorts(1);
         Member first = start(1, "--first-start");
-        start(2, "--first-start");
         take(1, "ann");
-        Await.that(
-                "the learner",
-                () -> Stream.of(1, 2)
-                        .anyMatch(id -> Objects.requireNonNull(members.get(id))
-                                        .loop
-                                        .changeMembers(ConfChange.of(new Change(ChangeType.ADD_LEARNER, 2002)))
-                                        .join()
-                                        .kind()
-                                == Outcome.Kind.OK));
-        Await.that(
-                "its entry",
-                () -> first.loop
-                        .call(node -> node.status().confState().learners().contains(2002L))
-                        .join());
-        stop(2);
+        start(2, "--first-start", "--address=" + Ports.reserve());
+        Await.that("its vote", () -> first.loop.health().members().voters().contains(2L));
 
-        assertThat(start(1002, "--first-start").loop.stopped()).succeedsWithin(Await.PATIENCE);
-        assertThat(errors.toString(UTF_8)).contains("member 2002 has replaced member 1002", "--id 3002");
+        stop(2);
+        start(2, "--address=" + Ports.reserve());
+
+        assertThat(take(2, "bob")).isEqualTo("2");
+    }
+
+    @Test
+    void a_new_member_prints_why_it_is_refused() throws IOException {
+        choosePorts(1);
+        start(1, "--first-start");
+
+        start(2, "--first-start", "--address=" + Ports.reserve(), "--replaces=7");
+
+        Await.that("the refusal", () -> errors.toString(UTF_8).contains("never had the replaced member 7"));
+    }
+
+    @Test
+    void a_member_tells_its_health_its_leadership_and_the_index_for_a_local_read() throws Exception {
+        choosePorts(1);
+        Member member = start(1, "--first-start");
+        take(1, "ann");
+        Await.that("the health", () -> member.loop.health().problem().isEmpty());
+
+        long index = post("/write").headers().firstValueAsLong("Raft-Index").orElseThrow();
+
+        assertThat(member.query("eve".getBytes(UTF_8), index).body()).asString().isEqualTo("2");
+        assertThat(index).isEqualTo(4);
+        assertThat(leaderships).hasSize(1);
+        assertThat(post("/raft/health").body()).startsWith("ready\n").contains("leader=1");
+        member.loop.stop();
+        assertThat(post("/raft/health").statusCode()).isEqualTo(503);
     }
 
     @Test
@@ -281,8 +298,18 @@ class MemberTest {
         List<String> flags = new ArrayList<>(List.of(more));
         flags.addAll(List.of(
                 "--id=" + id, "--data=" + directory.resolve("m" + id), "--founders=" + String.join(",", founders)));
-        Member member = new Member(
-                new Tickets(), Flags.parse(flags.toArray(String[]::new)), MemberTest::serve, new Compaction() {});
+        Member.Api api = new Member.Api() {
+            @Override
+            public Answer serve(Member member, HttpExchange request) throws IOException {
+                return MemberTest.serve(member, request);
+            }
+
+            @Override
+            public void lead(Leadership leadership) {
+                leaderships.add(leadership);
+            }
+        };
+        Member member = new Member(new Tickets(), Flags.parse(flags.toArray(String[]::new)), api, new Compaction() {});
         members.put(id, member);
         return member;
     }
