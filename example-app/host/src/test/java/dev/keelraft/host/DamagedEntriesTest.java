@@ -63,7 +63,8 @@ class DamagedEntriesTest {
 
         start(member, 3);
 
-        assertThat(hosts.thrown(Objects.requireNonNull(groups.get(member)).ended()))
+        RaftGroup<Diary> stopped = Objects.requireNonNull(groups.get(member));
+        assertThat(hosts.answer(stopped.ended()).orElseThrow())
                 .isInstanceOf(WalCorrupt.class)
                 .hasMessageContainingAll(file.toString(), "remove the member from its group");
         write(leader);
