@@ -3,8 +3,11 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.Readys;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import dev.keelraft.model.HardState;
+import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.internal.directory.Layout;
 import dev.keelraft.wal.internal.format.Checksum;
@@ -68,6 +71,27 @@ class SummaryTest {
         Driver.deleteSummaries(log.files);
         log.restart();
         assertThat(Footprint.of(log.wal).otherBytes()).isLessThan(limit);
+    }
+
+    @Test
+    void many_removed_groups_take_little_heap_until_their_segment_has_its_summary() {
+        WalOptions options = Driver.smallOptions(1).withSegmentBytes(4 << 20);
+        SteadyLog log = new SteadyLog(1, options);
+        log.members.getFirst().append(1, 10);
+        long empty = Footprint.of(log.wal).otherBytes();
+        List<Entry> change = List.of(new Entry(1, 1, EntryType.CONF_CHANGE, new byte[1000]));
+        for (long group = 10; group < 2010; group++) {
+            log.wal.append(group, Readys.of(new HardState(1, 0, 0), Snapshot.NONE, change));
+            log.wal.remove(group);
+        }
+        log.wal.sync();
+        assertThat(Footprint.of(log.wal).otherBytes() - empty).isLessThan(1 << 20);
+
+        log.members.getFirst().append(3000, 1000);
+        log.wal.sync();
+        log.files.flip(LAYOUT.segment(1), 8 * 1_000_000);
+        log.files.kill();
+        assertThat(Driver.open(log.files, options).removedGroups()).hasSize(2000);
     }
 
     @Test

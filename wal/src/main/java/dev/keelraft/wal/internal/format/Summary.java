@@ -1,10 +1,20 @@
 package dev.keelraft.wal.internal.format;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
 
 /**
  * Collects the frames of one segment without their commands, so that an open need not read the segment. It needs only the
@@ -31,6 +41,16 @@ public final class Summary {
 
     static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
+    /** After so many bytes of whole records, the rows are compressed. Many creations and removals would otherwise fill the heap. */
+    private static final int MAX_PLAIN_RECORD_BYTES = 128 << 10;
+
+    /** A larger array does not stay for the next segment. */
+    private static final int MAX_KEPT_BYTES = 8 << 20;
+
+    /** The rows before those in {@link #out}. */
+    private final List<byte[]> compressed = new ArrayList<>();
+
+    private int plainRecordBytes;
     private byte[] out = new byte[1024];
     private int size = HEAD_BYTES;
 
@@ -50,6 +70,9 @@ public final class Summary {
     public void clear() {
         size = HEAD_BYTES;
         rowBytes = 0;
+        plainRecordBytes = 0;
+        compressed.clear();
+        out = out.length > MAX_KEPT_BYTES ? new byte[1024] : out;
     }
 
     /** Adds the next frame, whose records are between two offsets of a buffer. */
@@ -142,6 +165,41 @@ public final class Summary {
             followsCommand = isCommand(in, at);
         }
         INTS.set(out, lengthAt, size - lengthAt - Integer.BYTES);
+        plainRecordBytes += size - lengthAt;
+        if (plainRecordBytes > MAX_PLAIN_RECORD_BYTES) {
+            compress();
+        }
+    }
+
+    private void compress() {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream deflated = new DeflaterOutputStream(bytes)) {
+            deflated.write(out, HEAD_BYTES, size - HEAD_BYTES);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        compressed.add(bytes.toByteArray());
+        size = HEAD_BYTES;
+        plainRecordBytes = 0;
+    }
+
+    private void expand() {
+        if (compressed.isEmpty()) {
+            return;
+        }
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        all.write(out, 0, HEAD_BYTES);
+        for (byte[] rows : compressed) {
+            try (InputStream inflated = new InflaterInputStream(new ByteArrayInputStream(rows))) {
+                inflated.transferTo(all);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        all.write(out, HEAD_BYTES, size - HEAD_BYTES);
+        compressed.clear();
+        out = all.toByteArray();
+        size = out.length;
     }
 
     private void copy(ByteBuffer in, int from, int bytes) {
@@ -167,12 +225,14 @@ public final class Summary {
 
     /** Returns whether the file of a summary begins with the complete rows of this one. */
     boolean isStartOf(byte[] file) {
+        expand();
         return size <= file.length && Arrays.equals(out, HEAD_BYTES, size, file, HEAD_BYTES, size);
     }
 
     /** Returns the content of the file for a segment that ends here. It is valid until the next change. */
     public ByteBuffer finish(SegmentHeader header, LogEnd end) {
         endRow();
+        expand();
         makeRoom(Integer.BYTES);
         ByteBuffer file = ByteBuffer.wrap(out, 0, size + Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         file.putLong(MAGIC).putLong(header.salt()).putLong(end.lsn() - header.startLsn());
