@@ -130,10 +130,11 @@ class OldDamageWalkTest {
     /* Runs of commands in one term let the summaries join frames. */
     private void write(Driver host, int steps) {
         for (int i = 0; i < steps; i++) {
-            Workload.step(host, random);
-            for (int more = random.nextInt(4) == 0 ? random.nextInt(12) : 0; more > 0; more--) {
-                host.entries(
-                        Math.max(1, host.now().lastTerm()), host.now().lastIndex() + 1, 1, random.nextInt(3) * 192);
+            Workload.stepAsInRaft(host, random);
+            for (int more = random.nextInt(4) == 0 && host.now().lastIndex() > 0 ? random.nextInt(12) : 0;
+                    more > 0;
+                    more--) {
+                host.entries(host.now().lastTerm(), host.now().lastIndex() + 1, 1, random.nextInt(3) * 192);
             }
             earlierSummaries.addAll(i % 10 == 0 ? summariesOf(host.files()) : List.of());
         }

@@ -110,8 +110,17 @@ interface Workload {
         };
     }
 
-    /** Does one random operation. */
+    /** Does one random operation that the log permits. Two entries with one index and one term may differ. */
     static void step(Driver host, Random random) {
+        step(host, random, false);
+    }
+
+    /** Does one random operation that Raft permits: only a new term replaces entries. Repairs rely on that. */
+    static void stepAsInRaft(Driver host, Random random) {
+        step(host, random, true);
+    }
+
+    private static void step(Driver host, Random random, boolean isAsInRaft) {
         host.anyGroup(random);
         LogState now = host.now();
         long commit = now.hardState().commit();
@@ -123,7 +132,12 @@ interface Workload {
             }
             return;
         }
-        switch (random.nextInt(14)) {
+        int kind = random.nextInt(14);
+        if (isAsInRaft && kind <= 4) {
+            follow(host, now, random);
+            return;
+        }
+        switch (kind) {
             case 0, 1, 2, 3 -> {
                 List<Entry> entries = someEntries(host, now, random);
                 long last = entries.get(entries.size() - 1).index();
@@ -152,6 +166,7 @@ interface Workload {
                     long index = commit + 1 + random.nextInt(30);
                     long term = Math.max(
                             Math.max(1, now.lastTerm()), now.hardState().term());
+                    term += isAsInRaft ? 1 : 0;
                     List<Entry> more = random.nextBoolean() ? List.of() : host.some(term, index + 1, 2, 50);
                     if (now.equals(LogState.EMPTY) && more.isEmpty()) {
                         host.begin(index, term);
@@ -169,6 +184,21 @@ interface Workload {
                 host.open();
             }
         }
+    }
+
+    private static void follow(Driver host, LogState now, Random random) {
+        List<Entry> drawn = someEntries(host, now, random);
+        HardState before = now.hardState();
+        long first = drawn.getFirst().index();
+        boolean isNewLeader = first <= now.lastIndex() || drawn.getFirst().term() > now.lastTerm();
+        long term = isNewLeader ? before.term() + 1 : now.lastTerm();
+        long commit = between(random, before.commit(), drawn.getLast().index());
+        HardState next = isNewLeader
+                ? new HardState(term, random.nextInt(3), commit)
+                : new HardState(before.term(), before.vote(), commit);
+        host.append(
+                isNewLeader || random.nextInt(4) > 0 ? next : HardState.EMPTY,
+                host.some(term, first, drawn.size(), drawn.getFirst().data().length));
     }
 
     private static List<Entry> someEntries(Driver host, LogState now, Random random) {
