@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the files that let an open skip the old segments. */
 class SummaryTest {
     private static final Layout LAYOUT = Layout.in(Driver.DATA);
+    private static final WalOptions LARGE_SEGMENTS = Driver.smallOptions(1).withSegmentBytes(4 << 20);
 
     private final MemoryFiles files = new MemoryFiles();
     private final Driver host = new Driver(files, Driver.smallOptions(1)).withOnlyCommands();
@@ -75,23 +76,44 @@ class SummaryTest {
 
     @Test
     void many_removed_groups_take_little_heap_until_their_segment_has_its_summary() {
-        WalOptions options = Driver.smallOptions(1).withSegmentBytes(4 << 20);
-        SteadyLog log = new SteadyLog(1, options);
+        SteadyLog log = withManyRemovals();
+        assertThat(Footprint.of(log.wal).otherBytes()).isLessThan(1 << 20);
+        log.files.kill();
+        Wal again = Driver.open(log.files, LARGE_SEGMENTS);
+        assertThat(Footprint.of(again).otherBytes()).isLessThan(1 << 20);
+
+        log = withManyRemovals();
+        log.members.getFirst().append(3000, 1000);
+        log.wal.sync();
+        log.files.flip(LAYOUT.segment(2), 8 * 1_000_000);
+        log.files.kill();
+        assertThat(Driver.open(log.files, LARGE_SEGMENTS).removedGroups()).hasSize(2000);
+    }
+
+    @Test
+    void rows_that_have_changed_while_they_waited_in_their_file_give_no_summary() {
+        SteadyLog log = withManyRemovals();
+        log.files.flip(LAYOUT.summary(2), 8 * 100_000);
+        log.members.getFirst().append(3000, 1000);
+        log.wal.sync();
+        log.files.kill();
+        assertThat(Driver.open(log.files.copy(), LARGE_SEGMENTS).removedGroups())
+                .hasSize(2000);
+        log.files.flip(LAYOUT.segment(2), 8 * 1_000_000);
+        assertThatThrownBy(() -> Driver.open(log.files, LARGE_SEGMENTS)).isInstanceOf(WalCorrupt.class);
+    }
+
+    /* The first removal begins segment 2. */
+    private static SteadyLog withManyRemovals() {
+        SteadyLog log = new SteadyLog(1, LARGE_SEGMENTS);
         log.members.getFirst().append(1, 10);
-        long empty = Footprint.of(log.wal).otherBytes();
         List<Entry> change = List.of(new Entry(1, 1, EntryType.CONF_CHANGE, new byte[1000]));
         for (long group = 10; group < 2010; group++) {
             log.wal.append(group, Readys.of(new HardState(1, 0, 0), Snapshot.NONE, change));
             log.wal.remove(group);
         }
         log.wal.sync();
-        assertThat(Footprint.of(log.wal).otherBytes() - empty).isLessThan(1 << 20);
-
-        log.members.getFirst().append(3000, 1000);
-        log.wal.sync();
-        log.files.flip(LAYOUT.segment(1), 8 * 1_000_000);
-        log.files.kill();
-        assertThat(Driver.open(log.files, options).removedGroups()).hasSize(2000);
+        return log;
     }
 
     @Test

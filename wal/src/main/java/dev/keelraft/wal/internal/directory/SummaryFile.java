@@ -23,11 +23,7 @@ public final class SummaryFile {
             if (file.size() > Math.min(header.fileBytes(), Integer.MAX_VALUE - PIECE_BYTES)) {
                 return Optional.empty();
             }
-            ByteBuffer content = ByteBuffer.allocate((int) file.size());
-            for (int at = 0; at < content.limit(); at += PIECE_BYTES) {
-                file.read(pieceOf(content, at), at);
-            }
-            return SummaryReader.of(content, header, next);
+            return SummaryReader.of(readInPieces(file, (int) file.size()), header, next);
         } catch (IOException e) {
             return Optional.empty();
         }
@@ -39,15 +35,29 @@ public final class SummaryFile {
         try {
             files.deleteIfExists(path);
             try (OpenFile file = files.create(path)) {
-                for (int at = 0; at < content.limit(); at += PIECE_BYTES) {
-                    file.write(pieceOf(content, at), at);
-                }
+                writeInPieces(file, content, 0);
                 file.force(true);
             }
             return true;
         } catch (IOException e) {
             discard(files, path);
             return false;
+        }
+    }
+
+    /** Returns the first bytes of a file. */
+    public static ByteBuffer readInPieces(OpenFile file, int bytes) throws IOException {
+        ByteBuffer content = ByteBuffer.allocate(bytes);
+        for (int at = 0; at < bytes; at += PIECE_BYTES) {
+            file.read(pieceOf(content, at), at);
+        }
+        return content;
+    }
+
+    /** Writes a buffer at an offset of a file, and leaves its position at 0. */
+    public static void writeInPieces(OpenFile file, ByteBuffer content, long offset) throws IOException {
+        for (int at = 0; at < content.limit(); at += PIECE_BYTES) {
+            file.write(pieceOf(content, at), offset + at);
         }
     }
 

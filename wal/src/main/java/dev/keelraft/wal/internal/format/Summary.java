@@ -1,20 +1,10 @@
 package dev.keelraft.wal.internal.format;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 
 /**
  * Collects the frames of one segment without their commands, so that an open need not read the segment. It needs only the
@@ -41,20 +31,11 @@ public final class Summary {
 
     static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
-    /** After so many bytes of whole records, the rows are compressed. Many creations and removals would otherwise fill the heap. */
-    private static final int MAX_PLAIN_RECORD_BYTES = 128 << 10;
-
-    /** A larger array does not stay for the next segment. */
-    private static final int MAX_KEPT_BYTES = 8 << 20;
-
-    /** The rows before those in {@link #out}. */
-    private final List<byte[]> compressed = new ArrayList<>();
-
-    private int plainRecordBytes;
     private byte[] out = new byte[1024];
     private int size = HEAD_BYTES;
 
     private int lastFrameBytes;
+    private int recordBytes;
 
     /* The row of commands that later frames may still join. It exists if it has bytes. */
     private int rowBytes;
@@ -70,9 +51,7 @@ public final class Summary {
     public void clear() {
         size = HEAD_BYTES;
         rowBytes = 0;
-        plainRecordBytes = 0;
-        compressed.clear();
-        out = out.length > MAX_KEPT_BYTES ? new byte[1024] : out;
+        recordBytes = 0;
     }
 
     /** Adds the next frame, whose records are between two offsets of a buffer. */
@@ -165,41 +144,7 @@ public final class Summary {
             followsCommand = isCommand(in, at);
         }
         INTS.set(out, lengthAt, size - lengthAt - Integer.BYTES);
-        plainRecordBytes += size - lengthAt;
-        if (plainRecordBytes > MAX_PLAIN_RECORD_BYTES) {
-            compress();
-        }
-    }
-
-    private void compress() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (OutputStream deflated = new DeflaterOutputStream(bytes)) {
-            deflated.write(out, HEAD_BYTES, size - HEAD_BYTES);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        compressed.add(bytes.toByteArray());
-        size = HEAD_BYTES;
-        plainRecordBytes = 0;
-    }
-
-    private void expand() {
-        if (compressed.isEmpty()) {
-            return;
-        }
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        all.write(out, 0, HEAD_BYTES);
-        for (byte[] rows : compressed) {
-            try (InputStream inflated = new InflaterInputStream(new ByteArrayInputStream(rows))) {
-                inflated.transferTo(all);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-        all.write(out, HEAD_BYTES, size - HEAD_BYTES);
-        compressed.clear();
-        out = all.toByteArray();
-        size = out.length;
+        recordBytes += size - lengthAt;
     }
 
     private void copy(ByteBuffer in, int from, int bytes) {
@@ -223,16 +168,39 @@ public final class Summary {
         out[size++] = (byte) rest;
     }
 
+    /** Returns how many bytes of the rows are whole records. */
+    public int recordBytes() {
+        return recordBytes;
+    }
+
+    /** Returns the rows that no later frame can join. The buffer is valid until the next change. */
+    public ByteBuffer completeRows() {
+        return ByteBuffer.wrap(out).slice(HEAD_BYTES, size - HEAD_BYTES);
+    }
+
+    /** Forgets those rows, and gives their memory back. */
+    public void dropCompleteRows() {
+        out = new byte[1024];
+        size = HEAD_BYTES;
+        recordBytes = 0;
+    }
+
+    /** Takes the dropped rows again. */
+    public void prepend(ByteBuffer dropped) {
+        makeRoom(dropped.limit() + MAX_NUMBERS_BYTES + Integer.BYTES);
+        System.arraycopy(out, HEAD_BYTES, out, HEAD_BYTES + dropped.limit(), size - HEAD_BYTES);
+        dropped.get(0, out, HEAD_BYTES, dropped.limit());
+        size += dropped.limit();
+    }
+
     /** Returns whether the file of a summary begins with the complete rows of this one. */
     boolean isStartOf(byte[] file) {
-        expand();
         return size <= file.length && Arrays.equals(out, HEAD_BYTES, size, file, HEAD_BYTES, size);
     }
 
     /** Returns the content of the file for a segment that ends here. It is valid until the next change. */
     public ByteBuffer finish(SegmentHeader header, LogEnd end) {
         endRow();
-        expand();
         makeRoom(Integer.BYTES);
         ByteBuffer file = ByteBuffer.wrap(out, 0, size + Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         file.putLong(MAGIC).putLong(header.salt()).putLong(end.lsn() - header.startLsn());
