@@ -18,7 +18,7 @@ public final class LogComparison {
     private static final List<String> STEADY_PARTS =
             List.of("steady-1000", "steady-10000", "catch-up-1000", "catch-up-1");
     private static final List<String> CONSUMER_PARTS = List.of("consumers-1", "consumers-64", "consumers-8192");
-    private static final List<String> OPEN_PARTS = List.of("opens-1", "opens-64", "opens-1000");
+    private static final List<String> OPEN_PARTS = List.of("opens-1", "opens-64", "opens-1000", "opens-1000-at-once");
     private static final List<String> DEFAULT_PARTS =
             concat(STEADY_PARTS, "small", "releases", "fresh", "groups", "reopen");
     private static final List<String> PARTS = Stream.of(DEFAULT_PARTS, List.of("reads"), CONSUMER_PARTS, OPEN_PARTS)
@@ -78,9 +78,10 @@ public final class LogComparison {
             case "consumers-1" -> new ConsumerParts(rounds, 1).run(programs, consumers);
             case "consumers-64" -> new ConsumerParts(rounds, 64).run(programs, consumers);
             case "consumers-8192" -> new ConsumerParts(rounds, 8192).run(programs, consumers);
-            case "opens-1" -> new OpenParts(rounds, 1, 1).run(programs, opens);
-            case "opens-64" -> new OpenParts(rounds, 1, 64).run(programs, opens);
-            case "opens-1000" -> new OpenParts(rounds, 1000, 1).run(programs, opens);
+            case "opens-1" -> new OpenParts(rounds, 1, 1, 1).run(programs, opens);
+            case "opens-64" -> new OpenParts(rounds, 1, 64, 1).run(programs, opens);
+            case "opens-1000" -> new OpenParts(rounds, 1000, 1, 48).run(programs, opens);
+            case "opens-1000-at-once" -> new OpenParts(rounds, 1000, 1, 1000).run(programs, opens);
             default -> new FreshParts(part, rounds, fresh).run(programs);
         }
     }

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The parts of {@link LogComparison} that open a log with 4 GiB of entries of 1 KiB, each time after a kill. */
-record OpenParts(Rounds rounds, int groups, int entriesInFrame) {
+/** The parts of {@link LogComparison} that open a log with 4 GiB of entries of 1 KiB, each time after a kill. The more groups share a write of raft-engine, the less its open reads. */
+record OpenParts(Rounds rounds, int groups, int entriesInFrame, int groupsInWrite) {
     private static final int ENTRIES = 4 << 20;
     private static final int OPENS = 7;
 
@@ -19,9 +19,11 @@ record OpenParts(Rounds rounds, int groups, int entriesInFrame) {
             }
         }
         int frames = ENTRIES / groups / entriesInFrame;
-        rounds.run(1, "size 1024", "open", "fill " + groups + " " + entriesInFrame + " " + frames);
+        rounds.run(
+                1, "size 1024", "open", "fill " + groups + " " + entriesInFrame + " " + frames + " " + groupsInWrite);
         long last = (long) frames * entriesInFrame;
-        String title = String.format(Locale.ROOT, "%,d × %d, ", groups, entriesInFrame);
+        String title = String.format(Locale.ROOT, "%,d × %d, ", groups, entriesInFrame)
+                + (groups > 1 ? String.format(Locale.ROOT, "%,d groups in a write, ", groupsInWrite) : "");
         Map<String, List<Open>> cold = rounds.run(OPENS, (log, _) -> open(log, last, true));
         table.cost(title + "cold, ms", cold, Open::millis);
         rounds.run(1, (log, _) -> open(log, last, false));

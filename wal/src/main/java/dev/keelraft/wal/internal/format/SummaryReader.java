@@ -110,8 +110,23 @@ public final class SummaryReader {
     }
 
     private long number() throws MalformedRecordException {
-        long value = 0;
-        for (int shift = 0; ; shift += 7) {
+        check(at < end);
+        int first = in[at++];
+        if (first >= 0) {
+            return first;
+        }
+        // The checksum follows the rows, so the array has this byte.
+        int second = in[at];
+        if (second >= 0 && at < end) {
+            at++;
+            return (first & 127) | second << 7;
+        }
+        return rest(first & 127);
+    }
+
+    private long rest(long low) throws MalformedRecordException {
+        long value = low;
+        for (int shift = 7; ; shift += 7) {
             check(at < end && shift < Long.SIZE);
             int part = in[at++];
             value |= (long) (part & 127) << shift;

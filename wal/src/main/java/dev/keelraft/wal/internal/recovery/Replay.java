@@ -100,7 +100,7 @@ final class Replay {
     }
 
     private void takeAllGroups(RecordReader records) throws MalformedRecordException {
-        int expected = groups.stated().size();
+        int expected = groups.statedCount();
         int stated = 0;
         long before = 0;
         while (records.next()) {
@@ -195,14 +195,14 @@ final class Replay {
     }
 
     /** Takes a row of a summary, with the same checks as its frames. */
-    void row(SummaryReader row, long lsn, boolean isFirst) throws MalformedRecordException {
+    void row(SummaryReader row, long lsn, boolean isFirst, long endLsn) throws MalformedRecordException {
         if (isFirst && !row.hasRecords()) {
             throw new MalformedRecordException("its first row has no states");
         } else if (isFirst) {
             takeStates(row.records());
         } else if (row.hasRecords()) {
             apply(collect(row.records()), row.frameFlags(), lsn, row.frameBytes());
-        } else if (!UsualFrames.take(row, lsn, groups.toWrite(row.group()), segment)) {
+        } else if (!UsualFrames.take(row, lsn, groups.toWrite(row.group()), segment, endLsn)) {
             batch.clear();
             batch.hardState(row.hardState());
             if (row.commandCount() > 0) {
