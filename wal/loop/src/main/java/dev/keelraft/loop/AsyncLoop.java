@@ -10,6 +10,8 @@ import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one member of a group. It has no thread, socket or clock: you pass two executors and a {@link Transport}, call {@link
@@ -49,7 +52,7 @@ public final class AsyncLoop {
             RaftConfig config, Map<Long, String> founders, Machine machine, Transport.ByAddress transport) {
         requireNonNull(transport, "transport");
         Builder builder = new Builder(
-                config, List.copyOf(founders.keySet()), machine, transport, transport::maxPacketBytes, transport);
+                config, List.copyOf(founders.keySet()), machine, transport, transport::maxPacketBytes, transport, true);
         founders.forEach(builder::address);
         return builder;
     }
@@ -58,7 +61,7 @@ public final class AsyncLoop {
     public static Builder builder(RaftConfig config, List<Long> founders, Machine machine, Transport transport) {
         requireNonNull(transport, "transport");
         Transport.ByAddress byId = (member, _, packet) -> transport.send(member, packet);
-        return new Builder(config, founders, machine, byId, transport::maxPacketBytes, transport);
+        return new Builder(config, founders, machine, byId, transport::maxPacketBytes, transport, false);
     }
 
     /** Counts one tick. With leases, the {@linkplain Builder#clock clock} decides how many ticks the node gets. */
@@ -132,6 +135,16 @@ public final class AsyncLoop {
     }
 
     /**
+     * Writes a backup, with each write that was acknowledged before this call: see {@link Builder#fromBackup}. Each member takes
+     * the call, one at a time. A thread for the disk writes a capture to the stream, and flushes it. Close and sync it afterwards.
+     *
+     * @return the size of the state in bytes. After any outcome but {@code OK}, discard what the stream has got
+     */
+    public CompletableFuture<Outcome<Long>> backup(OutputStream out) {
+        return driver.backup(requireNonNull(out, "out"));
+    }
+
+    /**
      * Returns a future that completes when a {@linkplain Wal#reader() reader} of this member's log shows an index, or has passed
      * it. Its result is the last such index. It fails after the stop, and if 100,000 others wait. Cancel it,
      * or let it time out, if you no longer wait.
@@ -163,13 +176,16 @@ public final class AsyncLoop {
         return driver.handOver();
     }
 
-    /** Stops the member, and ends the open requests. It still applies those that wait only for the machine. Keep both executors running until {@link #stopped} completes. */
+    /**
+     * Stops the member, and ends the open requests. A machine on the loop's thread still gets the commands that wait only for it.
+     * Keep the executors running until {@link #stopped} completes.
+     */
     public void stop() {
         driver.jobs.stop();
     }
 
     /**
-     * Returns a future that completes when the log is closed: after {@link #stop}, after the member's removal, or exceptionally
+     * Returns a future that completes when the log is closed, and the machine has ended its last call: after {@link #stop}, after the member's removal, or exceptionally
      * after a failure. Its result says whether the group has removed this member, which then need not start again.
      *
      * <p>All callers share the future, so a probe may call this often. It ignores {@code cancel} and {@code complete}, and
@@ -190,6 +206,10 @@ public final class AsyncLoop {
         final boolean usesAddresses;
         final Map<Long, String> addresses = new TreeMap<>();
         boolean forwards;
+
+        @Nullable
+        InputStream backup;
+
         Consumer<Leadership> onLeadership = _ -> {};
         Compaction compaction = new Compaction() {};
         Optional<LongSupplier> clock = Optional.empty();
@@ -202,14 +222,15 @@ public final class AsyncLoop {
                 Machine machine,
                 Transport.ByAddress transport,
                 IntSupplier maxPacketBytes,
-                Object given) {
+                Object given,
+                boolean usesAddresses) {
             this.config = requireNonNull(config, "config");
             this.founders =
                     requireNonNull(founders, "founders").stream().sorted().toList();
             this.machine = requireNonNull(machine, "machine");
             this.transport = transport;
             this.maxPacketBytes = maxPacketBytes;
-            usesAddresses = given.equals(transport);
+            this.usesAddresses = usesAddresses;
             observer = given instanceof Observer simulator ? simulator : new Observer() {};
         }
 
@@ -238,10 +259,19 @@ public final class AsyncLoop {
 
         /**
          * Sets what the loop calls on its thread when this member leads, and its machine has all commands of the earlier terms.
-         * The callback may read the machine, and must not block.
+         * The callback must not block. It may read a machine that runs on that thread.
          */
         public Builder onLeadership(Consumer<Leadership> begins) {
             onLeadership = requireNonNull(begins, "begins");
+            return this;
+        }
+
+        /**
+         * Lets a new group begin with the state of a {@linkplain AsyncLoop#backup backup}. Give each founder the same one, and an
+         * empty log. {@link #start} reads and checks it, and leaves the stream open. A restart, and a member that joins, need none.
+         */
+        public Builder fromBackup(InputStream source) {
+            backup = requireNonNull(source, "source");
             return this;
         }
 
@@ -271,14 +301,28 @@ public final class AsyncLoop {
          * Restores the machine, and starts the member. This reads files, so call it on a thread that may block.
          *
          * @param wal opened with {@code onItsOwnThread}. The loop closes it: at the stop, or if this call fails
-         * @param loop runs the node and the machine, such as an event loop. It gets one job at a time, and none blocks
-         * @param disk runs jobs that block. With several threads, snapshots and old entries delay no append
+         * @param loop runs the node and any other machine, such as an event loop. It gets one job at a time, and none blocks
+         * @param disk runs jobs that block, and a {@link Database}. With several threads, those delay no append
          * @throws IllegalArgumentException if the settings do not fit the loop or the log
          */
         public AsyncLoop start(Wal wal, Executor loop, Executor disk) throws IOException {
+            return run(wal, loop, disk, machine instanceof DatabaseMachine ? disk : null);
+        }
+
+        /**
+         * Does the same for a machine whose calls may block. Ticks, heartbeats and replication continue during each call.
+         *
+         * @param ofMachine gets one job at a time, with a batch of commands or queries
+         */
+        public AsyncLoop start(Wal wal, Executor loop, Executor disk, Executor ofMachine) throws IOException {
+            return run(wal, loop, disk, requireNonNull(ofMachine, "ofMachine"));
+        }
+
+        private AsyncLoop run(Wal wal, Executor loop, Executor disk, @Nullable Executor ofMachine) throws IOException {
             try {
                 check(wal);
-                return new AsyncLoop(new Driver(this, wal, requireNonNull(loop, "loop"), requireNonNull(disk, "disk")));
+                return new AsyncLoop(
+                        new Driver(this, wal, requireNonNull(loop, "loop"), requireNonNull(disk, "disk"), ofMachine));
             } catch (Throwable e) {
                 try (wal) {
                     throw e;

@@ -146,6 +146,7 @@ final class Changes {
         return Optional.empty();
     }
 
+    /** A dead member of the last release must not hold up its own replacement. */
     private Optional<Outcome<ConfState>> mistakeInAddress(long id, ConfChange change) {
         if (!hasAddress(change) && peers.addresses.of(id).isEmpty()) {
             return refusal(
@@ -154,7 +155,8 @@ final class Changes {
                             + Addresses.RULE);
         }
         return node.status().peers().stream()
-                .filter(peer -> peers.links.knowsOnlyFirstForm(peer.id()))
+                .filter(peer ->
+                        peers.links.knowsOnlyFirstForm(peer.id()) && peers.links.silentTicks(peer.id()) < electionTicks)
                 .findFirst()
                 .flatMap(old -> refusal(
                         UNAVAILABLE,

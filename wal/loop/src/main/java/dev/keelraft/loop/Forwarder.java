@@ -21,6 +21,9 @@ final class Forwarder {
     /** After so many election timeouts without an answer to it or to an earlier one, a request ends. */
     private static final int MAX_SILENT_TIMEOUTS = 3;
 
+    /** It waits longer for a leader whose machine has a backlog, but only for so many in which that machine does not advance. */
+    private static final int MAX_STUCK_TIMEOUTS = 30;
+
     private record Unsent(Request<byte[]> request, boolean isAddition) {}
 
     private record Sent(Request<byte[]> request, long term, long tick) {}
@@ -37,6 +40,14 @@ final class Forwarder {
     private long sentBytes;
     private long ticks;
     private long oldestAnsweredTick;
+
+    /* What was committed an election timeout after the oldest request, and the last tick at which the leader lacked that. */
+    private long dueIndex;
+    private long lastTickOfBacklog = Long.MIN_VALUE;
+
+    /* The index of the leader's state, and since when. */
+    private long appliedIndex;
+    private long appliedTick;
 
     /* The newest term, and the last tick at which the leaders before it may answer. */
     private long term;
@@ -115,13 +126,31 @@ final class Forwarder {
             term = node.term();
             lastTickOfEarlierTerms = ticks + Math.ceilDiv(electionTicks, 2);
         }
+        if (!sent.isEmpty() && node.leader() != 0 && peers.links.silentTicks(node.leader()) < electionTicks) {
+            noteBacklog(peers.links.applied(node.leader()), sent.firstEntry().getValue());
+        }
         while (!sent.isEmpty() && isOverdue(sent.firstEntry().getValue())) {
             end(sent.firstEntry().getKey(), Outcome.failed(UNKNOWN, node.leader(), "the leader has not answered"));
         }
     }
 
+    private void noteBacklog(long applied, Sent oldest) {
+        appliedTick = applied == appliedIndex ? Math.max(appliedTick, oldest.tick()) : ticks;
+        appliedIndex = applied;
+        if (silentTicks(oldest) <= electionTicks) {
+            dueIndex = node.status().hardState().commit();
+        } else if (applied < dueIndex && ticks - appliedTick < (long) MAX_STUCK_TIMEOUTS * electionTicks) {
+            lastTickOfBacklog = ticks;
+        }
+    }
+
+    private long silentTicks(Sent oldest) {
+        return ticks - Math.max(oldest.tick(), oldestAnsweredTick);
+    }
+
     private boolean isOverdue(Sent oldest) {
-        return ticks - Math.max(oldest.tick(), oldestAnsweredTick) >= (long) MAX_SILENT_TIMEOUTS * electionTicks
+        return (silentTicks(oldest) >= (long) MAX_SILENT_TIMEOUTS * electionTicks
+                        && ticks >= lastTickOfBacklog + electionTicks)
                 || (oldest.term() < term && ticks > lastTickOfEarlierTerms);
     }
 

@@ -203,10 +203,15 @@ final class Jobs {
         return Thread.currentThread().equals(turnThread);
     }
 
-    /** Runs a job that blocks. Call this on the loop's thread, so that the log is still open. */
+    /** Runs a job that blocks. Call this on the loop's thread or in another such job, so that the log is still open. */
     void onDisk(Job job) {
+        on(disk, job);
+    }
+
+    /** Does the same on another executor, if there is one. */
+    void on(@Nullable Executor other, Job job) {
         usersOfLog.incrementAndGet();
-        execute(disk, () -> {
+        execute(other == null ? disk : other, () -> {
             guard(job);
             releaseLog();
         });
@@ -249,7 +254,7 @@ final class Jobs {
         queued.forEach((job, executor) -> {
             if (isTerminated(executor)) {
                 fail(new RejectedExecutionException(
-                        "an executor has dropped a job: keep both executors running until stopped() completes"));
+                        "an executor has dropped a job: keep the executors running until stopped() completes"));
                 runOnce(job);
             }
         });
@@ -288,6 +293,13 @@ final class Jobs {
 
     boolean isStopping() {
         return stopping.isDone();
+    }
+
+    /** Each stream of a state fails after the stop, which otherwise would wait for a large one. */
+    void checkRunning() throws IOException {
+        if (isStopping()) {
+            throw new IOException(Requests.STOPPED);
+        }
     }
 
     boolean hasFailed() {

@@ -5,31 +5,37 @@ import dev.keelraft.model.ConfState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Objects;
 
 /**
  * The replicated state of one member, on the heap or on disk. The loop makes one call at a time, and copies each array that
- * passes through a call. Each start replaces the whole state, so it need not be durable.
+ * passes through a call. Each start replaces the whole state, so it need not be durable. Only a {@link Database} keeps it.
  *
- * <p>{@link #clear} and {@link #restore} run on the thread that starts the loop, and later on the executor that may block. The
- * other methods run on the loop's thread.
+ * <p>{@link #clear} and {@link #restore} run on the thread that starts the loop, and later on an executor that may block. The
+ * other methods run on the loop's thread, and must not block, unless the start gives the machine an executor.
  */
 public interface Machine {
+    /** Returns the machine of a database. Give the loop this very object. */
+    static Machine of(Database database) {
+        return new DatabaseMachine(Objects.requireNonNull(database, "database"));
+    }
+
     /**
      * Executes a command, and returns its result. The result and the next state must depend only on the arguments and the
-     * state. An exception stops each member, so return an error for an invalid command. This must not block.
+     * state. An exception stops each member, so return an error for an invalid command.
      */
     byte[] apply(long index, byte[] command);
 
-    /** Answers a question without changing the state. An exception costs only that read. This must not block. */
+    /** Answers a question without changing the state. An exception costs only that read. */
     byte[] query(byte[] question);
 
     /**
-     * Returns the state as it is now. This must not block: copy a small state, and pin a version of a large one. After an
+     * Returns the state as it is now. This must be quick: copy a small state, and pin a version of a large one. After an
      * exception here or in the capture, the loop warns, and tries again later.
      */
     Capture capture();
 
-    /** Makes the state empty. The loop calls this at each start, and before each {@link #restore}. This may block. */
+    /** Makes the state empty. The loop calls this before each {@link #restore}, and at a start without a snapshot. This may block. */
     void clear() throws IOException;
 
     /** Fills the empty state with what a {@link Capture} has written. This may block. */

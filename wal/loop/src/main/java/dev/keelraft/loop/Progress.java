@@ -15,6 +15,14 @@ final class Progress {
     /** Whether a disk thread may be calling the machine, or is about to. */
     boolean isRestoring;
 
+    /** Whether the machine's executor has entries after the index. */
+    boolean isApplying;
+
+    /** Returns whether the state may differ from what this object says. */
+    boolean isChanging() {
+        return isRestoring || isApplying;
+    }
+
     void restored(Snapshot snapshot) {
         index = snapshot.index();
         term = snapshot.term();

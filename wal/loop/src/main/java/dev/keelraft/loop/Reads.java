@@ -24,6 +24,9 @@ import java.util.Queue;
 
 /** The open reads of a member. */
 final class Reads {
+    /** A read with this array only waits, and does not call the machine. */
+    static final byte[] NO_QUESTION = {};
+
     /* The reads of this turn, those that wait for their index, and those that wait for the machine. */
     private final Map<ReadPolicy, List<Request<byte[]>>> unasked = new EnumMap<>(ReadPolicy.class);
     private final Map<ByteBuffer, List<Request<byte[]>>> asked = new HashMap<>();
@@ -32,16 +35,21 @@ final class Reads {
     /** The local reads, by the index that they wait for. */
     private final Queue<Request<byte[]>> local = new PriorityQueue<>(Comparator.comparingLong(read -> read.index));
 
+    /** The reads that the machine has. */
+    private final List<Request<byte[]>> served = new ArrayList<>();
+
     private final RawNode node;
     private final Machine machine;
+    private final Worker worker;
     private final Progress progress;
     private final Jobs jobs;
     private final long directory;
     private long lastRead;
 
-    Reads(RawNode node, Machine machine, Progress progress, Jobs jobs, long directory) {
+    Reads(RawNode node, Machine machine, Worker worker, Progress progress, Jobs jobs, long directory) {
         this.node = node;
         this.machine = machine;
+        this.worker = worker;
         this.progress = progress;
         this.jobs = jobs;
         this.directory = directory;
@@ -98,28 +106,36 @@ final class Reads {
     }
 
     boolean canServe() {
-        return canServe(confirmed) || canServe(local);
+        return served.isEmpty() && !progress.isChanging() && (isDue(confirmed) || isDue(local));
     }
 
-    private boolean canServe(Queue<Request<byte[]>> reads) {
-        return !progress.isRestoring && !reads.isEmpty() && reads.element().index <= progress.index;
+    private boolean isDue(Queue<Request<byte[]>> reads) {
+        return !reads.isEmpty() && reads.element().index <= progress.index;
     }
 
-    void serve(int maxCalls) {
-        serve(confirmed, maxCalls);
-        serve(local, maxCalls);
-    }
-
-    private void serve(Queue<Request<byte[]>> reads, int maxCalls) {
-        for (int calls = 0; calls < maxCalls && canServe(reads); calls++) {
-            Outcome<byte[]> answer = query(reads.element().bytes);
-            reads.remove().end(answer);
+    void serve() {
+        if (!canServe()) {
+            return;
         }
+        int maxCalls = worker.hasExecutor() ? Applier.MAX_BATCH_ENTRIES / 2 : Applier.MAX_CALLS_PER_TURN;
+        for (Queue<Request<byte[]>> reads : List.of(confirmed, local)) {
+            for (int calls = 0; calls < maxCalls && isDue(reads); calls++) {
+                served.add(reads.remove());
+            }
+        }
+        long index = progress.index;
+        List<Outcome<byte[]>> answers = new ArrayList<>();
+        worker.run(() -> served.forEach(read -> answers.add(query(read.bytes, index))), () -> {
+            for (int i = 0; i < answers.size(); i++) {
+                served.get(i).end(answers.get(i));
+            }
+            served.clear();
+        });
     }
 
-    private Outcome<byte[]> query(byte[] question) {
+    private Outcome<byte[]> query(byte[] question, long index) {
         try {
-            return Requests.copyOf(machine.query(question), progress.index);
+            return Requests.copyOf(question == NO_QUESTION ? null : machine.query(question), index);
         } catch (Throwable e) {
             jobs.stopIfFatal(e);
             return Outcome.failed(INVALID, 0, "the query has failed: " + e);
@@ -130,6 +146,7 @@ final class Reads {
         asked.values().forEach(confirmed::addAll);
         unasked.values().forEach(confirmed::addAll);
         confirmed.addAll(local);
+        confirmed.addAll(served);
         confirmed.forEach(read -> read.fail(UNAVAILABLE, Requests.STOPPED));
     }
 }

@@ -19,6 +19,7 @@ final class Vitals {
     private final Progress progress;
     private final Snapshots snapshots;
     private final Writes writes;
+    private final Worker worker;
     private final Jobs jobs;
     private final int electionTicks;
     private volatile Health last;
@@ -34,6 +35,7 @@ final class Vitals {
             Progress progress,
             Snapshots snapshots,
             Writes writes,
+            Worker worker,
             Jobs jobs,
             int electionTicks) {
         this.node = node;
@@ -41,6 +43,7 @@ final class Vitals {
         this.progress = progress;
         this.snapshots = snapshots;
         this.writes = writes;
+        this.worker = worker;
         this.jobs = jobs;
         this.electionTicks = electionTicks;
         last = take(node.status(), 0, Optional.of("the member is starting"));
@@ -99,6 +102,8 @@ final class Vitals {
             problem = "hears no majority";
         } else if (progress.isRestoring) {
             problem = "restores a snapshot";
+        } else if (worker.ticksOfOpenJob() > 2L * electionTicks) {
+            problem = "waits for its machine";
         } else if (progress.index < dueIndex) {
             problem = "has not caught up";
         } else {

@@ -34,6 +34,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Collectors;
@@ -47,7 +48,7 @@ final class Group {
     final List<String> warnings = new ArrayList<>();
     final List<String> events = new ArrayList<>();
     private final Map<Long, Member> members = new TreeMap<>();
-    private final Dice dice = new Dice(1);
+    private Dice dice = new Dice(1);
     List<Long> founders = List.of();
 
     /** Gets the receiver and the packet. */
@@ -61,6 +62,10 @@ final class Group {
     Compaction compaction = keeping(false);
     LongUnaryOperator retention = new Compaction() {}::retainFrom;
     LongSupplier clock = () -> 0;
+
+    LongFunction<Tally> machines = _ -> new Tally();
+    WalOptions walOptions = WalOptions.defaults().onItsOwnThread();
+    boolean hasMachineExecutors;
 
     /** Whether the loops keep the addresses. Member N listens at "at-N", unless it has moved. */
     boolean usesAddresses;
@@ -101,6 +106,9 @@ final class Group {
         /** Gets the jobs that block. */
         Queue<Runnable> diskJobs = jobs;
 
+        /** Gets the jobs for the machine's executor. */
+        Queue<Runnable> machineJobs = jobs;
+
         private Optional<Consumer<Runnable>> takesRestore = Optional.empty();
         private Optional<Consumer<Runnable>> takesNextJob = Optional.empty();
 
@@ -132,14 +140,15 @@ final class Group {
             Map<Long, String> first =
                     founders.stream().collect(Collectors.toMap(founder -> founder, founder -> "at-" + founder));
             AsyncLoop.Builder builder = usesAddresses
-                    ? AsyncLoop.builder(config.build(), first, machine, this).address(id, addressOf(id))
-                    : AsyncLoop.builder(config.build(), founders, machine, this);
+                    ? AsyncLoop.builder(config.build(), first, machine.forLoop(), this)
+                            .address(id, addressOf(id))
+                    : AsyncLoop.builder(config.build(), founders, machine.forLoop(), this);
             options.accept(id, builder);
             try {
-                loop = builder.compaction(current)
-                        .clock(() -> clock.getAsLong())
-                        .warnings(warnings::add)
-                        .start(wal, jobs::add, this::runOnDisk);
+                builder.compaction(current).clock(() -> clock.getAsLong()).warnings(warnings::add);
+                loop = hasMachineExecutors
+                        ? builder.start(wal, jobs::add, this::runOnDisk, job -> machineJobs.add(job))
+                        : builder.start(wal, jobs::add, this::runOnDisk);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -190,9 +199,25 @@ final class Group {
             runJobs();
         }
 
+        void hangMachine() {
+            machineJobs = new ArrayDeque<>();
+        }
+
+        void resumeMachine() {
+            jobs.addAll(machineJobs);
+            machineJobs = jobs;
+            runJobs();
+        }
+
         int keptEntries() {
             return (int) (wal.storage().lastIndex() - wal.storage().firstIndex() + 1);
         }
+    }
+
+    /** Gives the members other directories than those of another group. */
+    Group withSeed(long seed) {
+        dice = new Dice(seed);
+        return this;
     }
 
     String addressOf(long id) {
@@ -242,10 +267,7 @@ final class Group {
 
     /** Starts a member on an empty disk. */
     Member add(long id) {
-        return start(
-                id,
-                new WalDisk(id, new Dice(dice.nextLong()), WalOptions.defaults().onItsOwnThread()),
-                new Tally());
+        return start(id, new WalDisk(id, new Dice(dice.nextLong()), walOptions), machines.apply(id));
     }
 
     Member start(long id, WalDisk disk, Tally machine) {
@@ -260,7 +282,7 @@ final class Group {
 
     void restart(long id) {
         stop(id);
-        start(id, member(id).disk, new Tally());
+        start(id, member(id).disk, machines.apply(id));
     }
 
     /** Stops a member, and returns a copy of its disk. */

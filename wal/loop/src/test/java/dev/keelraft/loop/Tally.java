@@ -22,6 +22,10 @@ class Tally implements Machine {
     int restores;
     final List<List<Long>> voters = new ArrayList<>();
 
+    Machine forLoop() {
+        return this;
+    }
+
     @Override
     public byte[] apply(long index, byte[] command) {
         commands++;

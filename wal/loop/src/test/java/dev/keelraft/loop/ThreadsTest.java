@@ -209,7 +209,7 @@ class ThreadsTest {
 
         assertThat(read).isCompleted();
         assertThat(loop.stopped()).isCompletedExceptionally();
-        assertThat(warnings).singleElement().asString().contains("keep both executors running");
+        assertThat(warnings).singleElement().asString().contains("keep the executors running");
         open().close();
     }
 }

@@ -4,6 +4,7 @@ import dev.keelraft.ReadPolicy;
 import dev.keelraft.loop.Leadership;
 import dev.keelraft.loop.Outcome;
 import dev.keelraft.loop.Outcome.Kind;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,6 +38,21 @@ final class History {
 
     int size() {
         return commands.size();
+    }
+
+    /** Begins a backup, which must have each acknowledged command. */
+    CompletableFuture<Outcome<Long>> backUp(Server server, OutputStream out) {
+        long before = acknowledged;
+        return server.loop
+                .backup(out)
+                .whenComplete((outcome, _) -> world.check(
+                        outcome.kind() != Kind.OK || sizeAt(outcome.index()) >= before,
+                        server + " backs up a state without a write"));
+    }
+
+    int sizeAt(long index) {
+        return (int)
+                commands.stream().filter(command -> command.index() <= index).count();
     }
 
     /** Forgets the later commands, as the restore of a whole group does. */

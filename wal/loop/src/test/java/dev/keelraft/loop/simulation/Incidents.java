@@ -14,6 +14,7 @@ import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.testkit.WalDisk;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -39,7 +41,8 @@ final class Incidents {
         LARGE_COMMANDS,
         BROKEN_TRANSFER,
         BROKEN_REPLACEMENT,
-        MOVES
+        MOVES,
+        NEW_GROUP_FROM_BACKUP
     }
 
     private final World world;
@@ -88,6 +91,7 @@ final class Incidents {
             case BROKEN_TRANSFER -> breakTransfer();
             case BROKEN_REPLACEMENT -> breakReplacement();
             case MOVES -> move();
+            case NEW_GROUP_FROM_BACKUP -> beginFromBackup();
         }
     }
 
@@ -123,6 +127,34 @@ final class Incidents {
         operator.disks.putAll(backup);
         world.history.cutTo(size);
         operator.startStopped();
+    }
+
+    /** The founders crash while they meet. A later member of the old group may still run. */
+    private void beginFromBackup() {
+        operator.growTo(world.dice.between(1, 3));
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        long index = operator.insist("a backup is written", () -> {
+                    backup.reset();
+                    return world.history.backUp(world.oneOf(List.copyOf(world.running.values())), backup);
+                })
+                .index();
+        pause(1000);
+        boolean hadOthers = operator.members().voters().size() > 1;
+        operator.endAll();
+        world.pass(SECOND);
+        Map.Entry<Long, WalDisk> last = operator.disks.lastEntry();
+        operator.disks.clear();
+        world.moved.clear();
+        world.history.cutTo(world.history.sizeAt(index));
+        world.backup = Optional.of(backup.toByteArray());
+        operator.founders.forEach(operator::startNew);
+        world.backup = Optional.empty();
+        pause(world.oneOf(List.of(5, 500)));
+        operator.end(world.oneOf(operator.founders));
+        operator.startStopped();
+        if (hadOthers && !operator.founders.contains(last.getKey())) {
+            runBeside(last.getKey(), last.getValue());
+        }
     }
 
     /** Members crash while one is replaced, and the operator repeats the call. */
@@ -208,17 +240,22 @@ final class Incidents {
         boolean isAdded = leftovers.containsKey(operator.lastId + 1) && world.dice.nextBoolean();
         long id = isAdded ? operator.addLearner() : world.oneOf(List.copyOf(leftovers.keySet()));
         operator.end(id);
+        runBeside(id, (WalDisk) leftovers.get(id).copy());
+        if (isAdded) {
+            operator.startNew(id);
+        }
+    }
+
+    private void runBeside(long id, WalDisk ofOtherGroup) {
         try {
-            Server leftover = new Server(world, id, (WalDisk) leftovers.get(id).copy(), operator.founders, false);
+            Server leftover = new Server(world, id, ofOtherGroup, operator.founders, false);
             world.pass(4 * SECOND);
             operator.awaitService();
-            world.check(leftover.status().softState().lead() == 0, leftover + " follows the new group");
+            long leader = leftover.status().softState().lead();
+            world.check(leader == 0, leftover + " follows the new group");
             leftover.end();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-        if (isAdded) {
-            operator.startNew(id);
         }
     }
 
@@ -293,9 +330,11 @@ final class Incidents {
         world.await("the import ends", 2 * PATIENCE, () -> outcomes.stream().allMatch(CompletableFuture::isDone));
         world.check(leader.status().hardState().term() == term, "the import has deposed the leader");
         world.check(outcomes.stream().allMatch(each -> each.join().kind() == Kind.OK), "a request of the import fails");
-        // A fast machine applies many commands while a capture is written.
+        // A fast machine applies many commands while a capture is written, and so does one with batches.
         world.check(
-                world.callMicros < MILLI || leader.mostCallsWithoutCapture < 4 * Server.ENTRIES_PER_SNAPSHOT,
+                world.callMicros < MILLI
+                        || world.machines != World.MachineKind.ON_LOOP
+                        || leader.mostCallsWithoutCapture < 4 * Server.ENTRIES_PER_SNAPSHOT,
                 "the leader applies " + leader.mostCallsWithoutCapture + " commands without a capture");
     }
 

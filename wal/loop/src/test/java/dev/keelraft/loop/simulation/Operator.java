@@ -122,7 +122,7 @@ final class Operator {
     }
 
     /** Repeats a request until it is OK. */
-    <T> void insist(String what, Supplier<CompletableFuture<Outcome<T>>> request) {
+    <T> Outcome<T> insist(String what, Supplier<CompletableFuture<Outcome<T>>> request) {
         List<CompletableFuture<Outcome<T>>> attempts = new ArrayList<>(List.of(request.get()));
         world.await(what, PATIENCE, () -> {
             Outcome<T> last = attempts.getLast().getNow(null);
@@ -131,6 +131,7 @@ final class Operator {
             }
             return last != null && last.kind() == Kind.OK;
         });
+        return attempts.getLast().join();
     }
 
     void awaitService() {

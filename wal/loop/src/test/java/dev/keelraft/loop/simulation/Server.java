@@ -7,14 +7,17 @@ import dev.keelraft.RawNode;
 import dev.keelraft.Status;
 import dev.keelraft.loop.AsyncLoop;
 import dev.keelraft.loop.Compaction;
+import dev.keelraft.loop.Database;
 import dev.keelraft.loop.Leadership;
 import dev.keelraft.loop.Machine;
 import dev.keelraft.loop.Transport;
 import dev.keelraft.loop.internal.Observer;
+import dev.keelraft.loop.simulation.World.MachineKind;
 import dev.keelraft.model.Entry;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.testkit.WalDisk;
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -22,8 +25,10 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.stream.Collectors;
@@ -55,11 +60,15 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
 
     private final World world;
     private final Queue<DiskJob> diskJobs = new ArrayDeque<>();
+    private final Map<Long, Long> termsByIndex = new HashMap<>();
+    private final Store store;
     private Optional<RawNode> node = Optional.empty();
     private boolean isKilled;
     private boolean isAboutToRestore;
     private boolean isRestoring;
-    private long entryTerm;
+    private boolean hasMachineJob;
+    private long machineBusyUntil;
+    private int machineCalls;
     private long busyUntil;
     private int calls;
     private int callsSinceCapture;
@@ -77,14 +86,20 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
                 .build();
         Map<Long, String> first =
                 founders.stream().collect(Collectors.toMap(founder -> founder, founder -> "at-" + founder));
+        store = world.stores.computeIfAbsent(id, _ -> new Store());
+        Machine machine = world.machines == MachineKind.DATABASE ? Machine.of(new Stored()) : this;
         AsyncLoop.Builder builder = world.usesAddresses
-                ? AsyncLoop.builder(config, first, this, this).address(id, world.addressOf(id))
-                : AsyncLoop.builder(config, founders, this, this);
-        loop = (world.forwards ? builder.forwarding() : builder)
+                ? AsyncLoop.builder(config, first, machine, this).address(id, world.addressOf(id))
+                : AsyncLoop.builder(config, founders, machine, this);
+        (world.forwards ? builder.forwarding() : builder)
                 .onLeadership(this::lead)
                 .compaction(this)
-                .warnings(world.warnings::add)
-                .start(wal, this::runOnLoop, this::runOnDisk);
+                .warnings(world.warnings::add);
+        world.backup.ifPresent(bytes -> builder.fromBackup(new ByteArrayInputStream(bytes)));
+        loop = isOnLoop()
+                ? builder.start(wal, this::runOnLoop, this::runOnDisk)
+                : builder.start(wal, this::runOnLoop, this::runOnDisk, this::runOnMachine);
+        world.check(count != Store.TORN, this + " keeps a part of a restore");
         var _ = loop.stopped().whenComplete((_, thrown) -> {
             failure = Optional.ofNullable(thrown);
             world.check(thrown == null || !isTrue, "the true member " + id + " fails: " + thrown);
@@ -114,6 +129,7 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
             disk.kill();
         } else {
             disk.losePower(new Dice(world.dice.nextLong()));
+            store.loseEnd(world.dice);
         }
     }
 
@@ -158,10 +174,34 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
     }
 
     private void runOnDisk(Runnable job) {
-        long micros = 100 + world.dice.nextInt(1000) + (isAboutToRestore ? world.restoreMicros : 0);
-        isAboutToRestore = false;
+        long micros = 100 + world.dice.nextInt(1000) + (isOnLoop() ? takeRestoreMicros() : 0);
         diskJobs.add(new DiskJob(job, micros));
         beginDiskJob();
+    }
+
+    private long takeRestoreMicros() {
+        long micros = isAboutToRestore ? world.restoreMicros : 0;
+        isAboutToRestore = false;
+        return micros;
+    }
+
+    private boolean isOnLoop() {
+        return world.machines == MachineKind.ON_LOOP;
+    }
+
+    /** The calls of a job delay the next one. A few jobs stall for three seconds. */
+    private void runOnMachine(Runnable job) {
+        world.check(!hasMachineJob, this + " gives its machine two jobs");
+        hasMachineJob = true;
+        long micros = world.dice.nextInt(3000) == 0 ? 3 * World.SECOND : world.dice.nextInt(2000);
+        world.in(Math.max(0, machineBusyUntil - world.now()) + micros + takeRestoreMicros(), () -> {
+            if (!isKilled) {
+                hasMachineJob = false;
+                job.run();
+                machineBusyUntil = world.now() + machineCalls * world.callMicros;
+                machineCalls = 0;
+            }
+        });
     }
 
     private void beginDiskJob() {
@@ -195,8 +235,8 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
 
     @Override
     public void applied(Entry entry) {
-        entryTerm = entry.term();
-        checkEndedBefore(entryTerm);
+        termsByIndex.put(entry.index(), entry.term());
+        checkEndedBefore(entry.term());
     }
 
     @Override
@@ -212,7 +252,7 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
     @Override
     public void restores() {
         isAboutToRestore = true;
-        isRestoring = true;
+        isRestoring = isOnLoop();
     }
 
     // The machine
@@ -220,7 +260,8 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
     @Override
     public byte[] apply(long index, byte[] command) {
         if (isTrue) {
-            world.history.applies(this, index, entryTerm, ByteBuffer.wrap(command));
+            world.history.applies(
+                    this, index, Objects.requireNonNull(termsByIndex.remove(index)), ByteBuffer.wrap(command));
         }
         count++;
         mostCallsWithoutCapture = Math.max(mostCallsWithoutCapture, ++callsSinceCapture);
@@ -230,7 +271,8 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
     @Override
     public byte[] query(byte[] question) {
         world.check(!isRestoring, this + " calls a machine that it restores");
-        calls++;
+        calls += isOnLoop() ? 1 : 0;
+        machineCalls++;
         return ByteBuffer.allocate(Long.BYTES).putLong(count).array();
     }
 
@@ -257,6 +299,50 @@ final class Server implements Machine, Transport, Transport.ByAddress, Compactio
         restores++;
         callsSinceCapture = 0;
         isRestoring = false;
+    }
+
+    /** Only a batch changes the position. */
+    private final class Stored implements Database {
+        Stored() {
+            count = store.last().count();
+        }
+
+        @Override
+        public List<byte[]> apply(List<Command> commands, byte[] position) {
+            List<byte[]> results = commands.stream()
+                    .map(command -> Server.this.apply(command.index(), command.bytes()))
+                    .toList();
+            store.write(count, position);
+            return results;
+        }
+
+        @Override
+        public byte[] position() {
+            return store.last().position();
+        }
+
+        @Override
+        public byte[] query(byte[] question) {
+            return Server.this.query(question);
+        }
+
+        @Override
+        public Database.Capture capture() {
+            return Server.this.capture()::writeTo;
+        }
+
+        @Override
+        public void clear() {
+            Server.this.clear();
+            store.write(count, position());
+        }
+
+        @Override
+        public void restore(InputStream snapshot) throws IOException {
+            store.write(Store.TORN, position());
+            Server.this.restore(snapshot);
+            store.write(count, position());
+        }
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
@@ -18,6 +19,12 @@ final class World {
     static final long MILLI = 1000;
     static final long SECOND = 1000 * MILLI;
 
+    enum MachineKind {
+        ON_LOOP,
+        ON_EXECUTOR,
+        DATABASE
+    }
+
     private record Event(long time, long number, Runnable action) {}
 
     final Dice dice;
@@ -27,6 +34,11 @@ final class World {
     final long restoreMicros;
     final boolean usesAddresses;
     final boolean forwards;
+    final MachineKind machines;
+    final Map<Long, Store> stores = new HashMap<>();
+
+    /** The founders get this at their start. */
+    Optional<byte[]> backup = Optional.empty();
 
     /** Member N listens at "at-N", unless it has moved. */
     final Map<Long, String> moved = new HashMap<>();
@@ -63,6 +75,7 @@ final class World {
         restoreMicros = oneOf(List.of(0L, SECOND, 8 * SECOND));
         usesAddresses = dice.nextBoolean();
         forwards = dice.nextBoolean();
+        machines = oneOf(List.of(MachineKind.values()));
     }
 
     String addressOf(long id) {
@@ -130,7 +143,7 @@ final class World {
 
     @Override
     public String toString() {
-        return "packets of %d bytes, a queue of %d, loss %d, jitter %d, %d disk threads, calls of %d, restores of %d, addresses %b, forwarding %b; running %s; warnings %s"
+        return "packets of %d bytes, a queue of %d, loss %d, jitter %d, %d disk threads, calls of %d, restores of %d, addresses %b, forwarding %b, %s; running %s; warnings %s"
                 .formatted(
                         maxPacketBytes,
                         maxQueueBytes,
@@ -141,6 +154,7 @@ final class World {
                         restoreMicros,
                         usesAddresses,
                         forwards,
+                        machines,
                         running.values(),
                         warnings.subList(Math.max(0, warnings.size() - 3), warnings.size()));
     }

@@ -23,6 +23,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /** Connects one loop to the simulator. */
@@ -46,15 +47,23 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     private long clockTicks;
 
     LoopHost(Site site) {
-        this(site, new Program() {
-            @Override
-            public boolean forwards() {
-                return WalDisk.walOf(site.log()).incarnation().hashCode() % 2 == 0;
-            }
-        });
+        this(
+                site,
+                new Program() {
+                    @Override
+                    public boolean forwards() {
+                        return WalDisk.walOf(site.log()).incarnation().hashCode() % 2 == 0;
+                    }
+                },
+                WalDisk.walOf(site.log()).incarnation().hashCode() % 3 == 0);
     }
 
+    /** A program may read its machine on the loop's thread. */
     LoopHost(Site site, Program program) {
+        this(site, program, false);
+    }
+
+    private LoopHost(Site site, Program program, boolean machineBlocks) {
         this.site = site;
         this.program = program;
         wal = WalDisk.walOf(site.log());
@@ -64,12 +73,15 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         machine = new SiteMachine(site.machine(), paddingBytes);
         AsyncLoop.Builder builder = AsyncLoop.builder(site.config(), site.founders(), machine, this);
         try {
-            loop = (program.forwards() ? builder.forwarding() : builder)
+            (program.forwards() ? builder.forwarding() : builder)
                     .onLeadership(this::lead)
                     .compaction(this)
                     .clock(() -> clockTicks)
-                    .warnings(line -> {})
-                    .start(wal, job -> site.later(0, job), this::runOnDisk);
+                    .warnings(line -> {});
+            Executor thread = job -> site.later(0, job);
+            loop = machineBlocks
+                    ? builder.start(wal, thread, this::runOnDisk, job -> site.later(site.applyMillis(), job))
+                    : builder.start(wal, thread, this::runOnDisk);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

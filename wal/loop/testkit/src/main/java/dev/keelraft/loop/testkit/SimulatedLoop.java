@@ -1,11 +1,13 @@
 package dev.keelraft.loop.testkit;
 
+import dev.keelraft.loop.Database;
 import dev.keelraft.loop.Machine;
 import dev.keelraft.testkit.Host;
 import dev.keelraft.testkit.SimulationOptions;
 import dev.keelraft.testkit.Site;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.testkit.WalDisk;
+import java.nio.file.Path;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -15,7 +17,7 @@ import java.util.random.RandomGenerator;
 /**
  * The options of a simulation in which each member is an {@link dev.keelraft.loop.AsyncLoop} on the real log. Besides the
  * simulator's faults, some transports take only small packets, some snapshots take several chunks, some captures and
- * restores are slow, and some founders also start with an empty directory.
+ * restores are slow, some machines have an executor, and some founders also start with an empty directory.
  */
 public final class SimulatedLoop {
     /** Runs the simulator's own state machine. */
@@ -41,6 +43,37 @@ public final class SimulatedLoop {
                 (state, random) -> commands.apply(random),
                 (state, random) -> queries.apply(random),
                 invariant);
+    }
+
+    /**
+     * Opens a database, or creates it, with all its files in a folder.
+     *
+     * @param <D> its class
+     */
+    @FunctionalInterface
+    public interface Opener<D> {
+        /** Returns the open database. */
+        D open(Path folder) throws Exception;
+    }
+
+    /**
+     * Tests your database on real files, under a loop that crashes about ten times. Each start gets the files of an earlier
+     * moment: between two batches, at the last command of one, or inside of what that batch has appended to one file. The
+     * database must answer as one that gets each command alone, and never crashes.
+     *
+     * @param queries should show each part of the state
+     * @throws AssertionError with the seed and the cause, such as a position that is not stored atomically
+     */
+    public static <D extends Database & AutoCloseable> void checkDatabase(
+            long seed,
+            Opener<D> opener,
+            Function<RandomGenerator, byte[]> commands,
+            Function<RandomGenerator, byte[]> queries) {
+        try {
+            new DatabaseRun<>(seed, opener).run(commands, queries);
+        } catch (Throwable e) {
+            throw new AssertionError("seed " + seed + ": " + (e instanceof AssertionError ? e.getMessage() : e), e);
+        }
     }
 
     /**
