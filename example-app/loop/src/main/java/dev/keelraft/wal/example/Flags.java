@@ -7,10 +7,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -21,6 +23,7 @@ import java.util.stream.Stream;
  * The flags of a member.
  *
  * @param replaced the member whose vote this one takes when it joins, or 0
+ * @param backup the file from which a new group begins
  */
 record Flags(
         long id,
@@ -28,17 +31,19 @@ record Flags(
         SortedMap<Long, String> founders,
         String address,
         long replaced,
+        Optional<Path> backup,
         boolean isFirstStart,
         boolean allowsPlaintext) {
     /** By default, a member replaces the one whose id is so much lower, and has its address. */
     static final int GENERATION = 1000;
 
     static final String USAGE = """
-            flags: --id ID --data DIRECTORY --founders ID=ADDRESS,... [--address ADDRESS] [--replaces ID] [--first-start] [--plaintext]
+            flags: --id ID --data DIRECTORY --founders ID=ADDRESS,... [--address ADDRESS] [--replaces ID] [--first-start] [--from-backup FILE] [--plaintext]
             --founders is the same for all members, and never changes. An ADDRESS is HOST:PORT, or a PORT of 127.0.0.1.
             --address is for a further member, and for one that has moved.
             --first-start creates the log. Give it once. To replace a member that has lost its log, add 1000 to its id,
             or give --replaces. That needs a majority. If a majority has lost its logs, follow kernel/docs/rescue.md first.
+            --from-backup begins a new group with that state. Give it to each founder, with --first-start.
             --plaintext allows an address beyond the loopback. This server has no TLS.""";
 
     /** Reads the arguments, or throws {@link IllegalArgumentException}. */
@@ -51,7 +56,7 @@ record Flags(
         for (int i = 0; i < args.size(); i += 2) {
             String flag = args.get(i);
             require(!flag.matches("--first-start|--plaintext"), flag + " takes no value");
-            require(flag.matches("--(id|data|founders|address|replaces)"), "unknown flag: " + flag);
+            require(flag.matches("--(id|data|founders|address|replaces|from-backup)"), "unknown flag: " + flag);
             require(i + 1 < args.size() && !args.get(i + 1).matches("--.*|\\s*"), flag + " needs a value");
             require(values.put(flag, args.get(i + 1)) == null, flag + " is given twice");
         }
@@ -77,12 +82,15 @@ record Flags(
                 values.containsKey("--replaces") ? idOf(values.get("--replaces")) : Math.max(0, id - GENERATION);
         List<String> all = List.of(typed);
         Path data = Path.of(values.getOrDefault("--data", "")).toAbsolutePath().normalize();
+        Optional<Path> backup = Optional.ofNullable(values.get("--from-backup")).map(Path::of);
+        backup.ifPresent(file -> require(Files.isRegularFile(file), "--from-backup " + file + " is no file"));
         return new Flags(
                 id,
                 data,
                 founders,
                 addressOf(address),
                 replaced,
+                backup,
                 all.contains("--first-start"),
                 all.contains("--plaintext"));
     }

@@ -84,7 +84,7 @@ class FeedProcessTest extends Processes {
 
     static final class Service implements Compaction {
         public static void main(String[] flags) {
-            Member.run(new Count(), flags, Service::serve, new Service());
+            Member.run(_ -> new Count(), Member.OPTIONS, flags, Service::serve, new Service());
         }
 
         private static Answer serve(Member member, HttpExchange exchange) {

@@ -309,7 +309,12 @@ class MemberTest {
                 leaderships.add(leadership);
             }
         };
-        Member member = new Member(new Tickets(), Flags.parse(flags.toArray(String[]::new)), api, new Compaction() {});
+        Member member = new Member(
+                _ -> new Tickets(),
+                Member.OPTIONS,
+                Flags.parse(flags.toArray(String[]::new)),
+                api,
+                new Compaction() {});
         members.put(id, member);
         return member;
     }

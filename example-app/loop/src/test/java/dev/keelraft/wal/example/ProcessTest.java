@@ -150,7 +150,7 @@ class ProcessTest extends Processes {
 
         public static void main(String[] flags) {
             Service service = new Service();
-            Member.run(service, flags, Service::serve, service);
+            Member.run(_ -> service, Member.OPTIONS, flags, Service::serve, service);
         }
 
         private static Answer serve(Member member, HttpExchange exchange) {

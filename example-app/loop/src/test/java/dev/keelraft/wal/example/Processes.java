@@ -28,6 +28,7 @@ abstract class Processes {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     final List<Integer> ports = new ArrayList<>();
+    final List<String> flagsOfFirstStart = new ArrayList<>();
     private final Map<Integer, Process> processes = new TreeMap<>();
 
     @TempDir
@@ -64,6 +65,7 @@ abstract class Processes {
         command.addAll(List.of(program.getName(), "--id=" + id, "--data=" + data, "--founders=" + founders));
         if (!Files.exists(data)) {
             command.add("--first-start");
+            command.addAll(flagsOfFirstStart);
         }
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(
@@ -83,8 +85,13 @@ abstract class Processes {
 
     /** Returns the body of the answer, or nothing after a failure. */
     String ask(int id, String request) {
+        return ask(id, "GET", request);
+    }
+
+    String ask(int id, String method, String request) {
         return CLIENT.sendAsync(
                         HttpRequest.newBuilder(uriOf(id, request))
+                                .method(method, HttpRequest.BodyPublishers.noBody())
                                 .timeout(Await.PATIENCE)
                                 .build(),
                         BodyHandlers.ofString())

@@ -1,0 +1,61 @@
+package dev.keelraft.wal.example;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Follows {@code wal/loop/database.md} with real processes. */
+@LongRun
+class PairsProcessTest extends Processes {
+    private int writes;
+
+    @Test
+    void the_pairs_survive_kills_and_a_deleted_database_and_their_backup_begins_a_new_group() throws IOException {
+        choosePorts(3);
+        for (int id = 1; id <= 3; id++) {
+            start(id);
+        }
+        for (int id = 1; id <= 3; id++) {
+            write(id);
+            kill(id);
+            if (id == 2) {
+                for (String suffix : List.of("", "-wal", "-shm")) {
+                    Files.delete(directory.resolve("m2/pairs.db" + suffix));
+                }
+            }
+            start(id);
+            assertThat(await(id, "a")).isEqualTo(writes + " a=b");
+        }
+        assertThat(directory.resolve("1.log")).content().doesNotContain("fills its database again");
+
+        Path backup = Path.of(ask(3, "POST", "").strip());
+        flagsOfFirstStart.add("--from-backup=" + backup);
+        kill();
+        ports.clear();
+        choosePorts(2);
+        directory = Files.createDirectory(directory.resolve("next"));
+        start(1);
+        start(2);
+        assertThat(await(2, "a")).isEqualTo(writes + " a=b");
+        write(1);
+    }
+
+    private void start(int id) throws IOException {
+        start(id, PairsServer.class, "--enable-native-access=ALL-UNNAMED");
+    }
+
+    /** A write without an answer may have been applied. */
+    private void write(int id) {
+        int before = writes;
+        writes = Integer.parseInt(Await.value(
+                "a write", PAUSE, () -> Optional.of(ask(id, "PUT", "a=b")).filter(body -> !body.isEmpty())));
+        assertThat(writes).isGreaterThan(before);
+    }
+}
