@@ -64,6 +64,7 @@ public final class SimulatedLoop {
      * @param queries should show each part of the state
      * @throws AssertionError with the seed and the cause, such as a position that is not stored atomically
      */
+    @SuppressWarnings("try") // The close of a database may throw anything.
     public static <D extends Database & AutoCloseable> void checkDatabase(
             long seed,
             Opener<D> opener,
