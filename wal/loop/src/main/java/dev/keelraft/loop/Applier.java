@@ -210,9 +210,8 @@ final class Applier {
 
     /** The machine may use the array of a result again. */
     private void execute(List<Entry> batch, byte[] position, byte[][] results) {
-        Iterator<byte[]> stored = positions == null
-                ? null
-                : store(positions.database, batch, position).iterator();
+        Iterator<byte[]> stored =
+                positions == null ? null : store(positions, batch, position).iterator();
         for (int i = 0; i < results.length; i++) {
             Entry entry = batch.get(i);
             byte[] result = stored == null ? execute(entry) : isCommand(entry) ? stored.next() : null;
@@ -220,7 +219,7 @@ final class Applier {
         }
     }
 
-    private List<byte[]> store(DatabaseMachine database, List<Entry> batch, byte[] position) {
+    private List<byte[]> store(Positions database, List<Entry> batch, byte[] position) {
         List<Database.Command> all = new ArrayList<>(batch.size());
         for (Entry entry : batch) {
             observer.applied(entry);
@@ -259,7 +258,7 @@ final class Applier {
                     isEarly ? ConfState.of(voters.subList(0, (int) entry.index())) : change.confState());
         }
         if (positions != null) {
-            var _ = positions.database.apply(List.of(), position);
+            var _ = positions.apply(List.of(), position);
         }
     }
 

@@ -105,7 +105,8 @@ public final class AsyncLoop {
      * Adds a member as a learner, waits until it has caught up, and then lets it vote in place of another one. Start it on an
      * empty directory, before or during this call. Without {@link Builder#forwarding}, only the leader takes it.
      *
-     * <p>Repeat the call after any failure, at any member: it continues where the group is. If the new member does not answer for
+     * <p>Repeat the call after any failure, at any present member: it continues where the group is. So it changes nothing for a voter, not even
+     * its address, and adds a further voter if the replaced member has already left. If the new member does not answer for
      * ten election timeouts, the outcome is {@code UNKNOWN}, and it stays a learner. A repetition may then correct its address.
      *
      * @param id one that the group has never had

@@ -126,6 +126,7 @@ final class Changes {
         if (adds && peers.knows(id) && !progress.hasMember(id)) {
             // A member is met only after its addition, which an earlier leader may just have committed.
             return progress.term < node.term()
+                            || !progress.members.equals(node.status().confState())
                     ? refusal(UNAVAILABLE, "the leader has not applied the earlier changes yet")
                     : refusal(INVALID, member + " was removed: use a new id, and an empty directory");
         } else if (change.type() == ChangeType.ADD_VOTER && !peers.knows(id)) {

@@ -29,10 +29,10 @@ public interface Database {
      */
     List<byte[]> apply(List<Command> commands, byte[] position) throws Exception;
 
-    /** Returns the position that was stored last, or no bytes. Only a start calls this. */
+    /** Returns the position that was stored last, or no bytes. The loop asks at a start, and checks it before each batch. */
     byte[] position() throws Exception;
 
-    /** Answers a question without changing the state. An exception costs only that read. */
+    /** Answers a question without changing the state. An exception costs only that read: it is {@code UNAVAILABLE} after a checked one, and otherwise {@code INVALID}. */
     byte[] query(byte[] question) throws Exception;
 
     /** Pins the state as it is now, for a snapshot or a backup. Both may be open at once. */

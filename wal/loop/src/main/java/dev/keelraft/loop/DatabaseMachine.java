@@ -1,14 +1,26 @@
 package dev.keelraft.loop;
 
-import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.Callable;
 
 /** A database as a machine. The loop gives it batches, and only a test calls {@link #apply(long, byte[])}. */
 record DatabaseMachine(Database database) implements Machine {
+    /** Carries a checked exception, which is a fault of this member's database rather than of the request. */
+    static final class Failure extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        Failure(Exception cause) {
+            super("the database has failed: " + cause, cause);
+        }
+
+        @Override
+        public String toString() {
+            return String.valueOf(getMessage());
+        }
+    }
+
     private interface Action {
         void run() throws Exception;
     }
@@ -77,10 +89,8 @@ record DatabaseMachine(Database database) implements Machine {
             return call.call();
         } catch (RuntimeException e) {
             throw e;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         } catch (Exception e) {
-            throw new IllegalStateException("the database has failed: " + e, e);
+            throw new Failure(e);
         }
     }
 }

@@ -86,6 +86,7 @@ final class Healer {
             return;
         }
         scrub();
+        snapshots.scrub();
         List<UnreadableEntries> unreadable = wal.unreadableEntries();
         if (unreadable.isEmpty()) {
             if (unhealedSteps > 0) {

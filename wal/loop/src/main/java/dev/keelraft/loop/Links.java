@@ -137,7 +137,7 @@ final class Links {
             if (link.stuckTimeouts >= MAX_STUCK_TIMEOUTS) {
                 jobs.warn("hears member " + Long.toUnsignedString(peer.id())
                         + ", but that member stores no further entry."
-                        + " Check its disk and its warnings. If the transport drops large packets, state its limit in"
+                        + " Check its disk, its address and its warnings. If the transport drops large packets, state its limit in"
                         + " Transport.maxPacketBytes");
             }
         }

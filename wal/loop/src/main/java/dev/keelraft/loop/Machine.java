@@ -21,7 +21,7 @@ public interface Machine {
     }
 
     /**
-     * Executes a command, and returns its result. The result and the next state must depend only on the arguments and the
+     * Executes a command, and returns its result; null counts as no bytes. The result and the next state must depend only on the arguments and the
      * state. An exception stops each member, so return an error for an invalid command.
      */
     byte[] apply(long index, byte[] command);

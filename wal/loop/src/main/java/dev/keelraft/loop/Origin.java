@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Begins a founder's log with a backup, which becomes its first snapshot. The data of that snapshot is the backup's id: the
@@ -22,8 +23,23 @@ import java.util.zip.CheckedOutputStream;
 final class Origin {
     private Origin() {}
 
+    /** The file {@code BACKUP_DUE} keeps a start without the backup from beginning an empty group after a failure. */
+    static void begin(Wal wal, @Nullable InputStream backup, List<Long> founders) throws IOException {
+        StoredFile due = StoredFile.of(wal, "BACKUP_DUE");
+        if (backup != null) {
+            if (wal.storage().isNew()) {
+                due.save(new byte[0]);
+            }
+            store(wal, backup, founders);
+        } else if (wal.storage().isNew() && Files.exists(due.path())) {
+            throw new IOException("an earlier start has not stored its backup. Give this start a backup too,"
+                    + " or begin an empty group in an empty directory");
+        }
+        due.delete();
+    }
+
     /** Does nothing if the log has begun from this backup. */
-    static void begin(Wal wal, InputStream source, List<Long> founders) throws IOException {
+    private static void store(Wal wal, InputStream source, List<Long> founders) throws IOException {
         BackupFile.Reader backup = new BackupFile.Reader(source);
         BackupFile.Head head = backup.head;
         if (!wal.storage().isNew()) {

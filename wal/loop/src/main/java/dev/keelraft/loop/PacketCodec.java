@@ -36,7 +36,7 @@ import java.util.zip.CRC32C;
  * 3 Receipt       long index, long offset, and in the second form long laterBits
  * 5 Piece         long stream, long number, long confirmed, byte isFirst, byte isLast, the piece
  * 6 PieceReceipt  long stream, long count, long laterBits
- * 7 Ping, 8 Exclusion
+ * 7 Ping, 8 Exclusion, 14 Removal
  * 9 EntriesRequest  long firstIndex
  * 10 Entries      long firstIndex, and for each: long term, byte type, int length, the payload
  * 11 Addresses    int digest, int count, and for each in the order of the ids: long member, long version, int length, UTF-8
@@ -73,7 +73,7 @@ final class PacketCodec {
                         case Packet.Receipt _ -> isSecond ? 24 : 16;
                         case Packet.Piece piece -> 26 + piece.bytes().length;
                         case Packet.PieceReceipt _ -> 24;
-                        case Packet.Ping _, Packet.Exclusion _ -> 0;
+                        case Packet.Ping _, Packet.Exclusion _, Packet.Removal _ -> 0;
                         case Packet.EntriesRequest _ -> 8;
                         case Packet.Entries(List<Entry> entries) ->
                             8 + 13 * entries.size() + (int) Entry.payloadBytes(entries);
@@ -142,6 +142,7 @@ final class PacketCodec {
             }
             case Packet.Ping _ -> 7;
             case Packet.Exclusion _ -> 8;
+            case Packet.Removal _ -> 14;
             case Packet.EntriesRequest(long firstIndex) -> {
                 out.putLong(firstIndex);
                 yield 9;
@@ -281,6 +282,7 @@ final class PacketCodec {
             case 12 ->
                 items.add(new Packet.Calls(in.getLong(), in.getLong(), in.getLong(), in.getLong(), readCalls(in)));
             case 13 -> items.add(new Packet.Answers(in.getLong(), readAnswers(in)));
+            case 14 -> items.add(new Packet.Removal());
             default -> {}
         }
     }

@@ -8,6 +8,8 @@ import dev.keelraft.wal.WalStorage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -23,23 +25,47 @@ import java.util.Optional;
 final class Positions {
     static final byte[] NONE = {};
 
-    final DatabaseMachine database;
+    private final DatabaseMachine database;
     private final Wal wal;
     private final Jobs jobs;
     private final StoredFile file;
     private volatile long stamp;
 
-    Positions(DatabaseMachine database, Wal wal, Jobs jobs) {
+    /** What the database has got last; no bytes after a clear. Only the machine's jobs use it. */
+    private byte[] stored = NONE;
+
+    /** The content of the file at the start, after the count; nothing if no position can fit. */
+    private final Optional<ByteBuffer> stamps;
+
+    /** Counts this open at once, so that a start that fails later costs no restore. */
+    Positions(DatabaseMachine database, Wal wal, Jobs jobs) throws IOException {
         this.database = database;
         this.wal = wal;
         this.jobs = jobs;
         file = StoredFile.of(wal, "DATABASE");
+        stamps = loadStamps();
+        if (stamps.isPresent()) {
+            ByteBuffer in = stamps.get().duplicate();
+            save(in.getLong(), in.getLong(), in.getLong());
+        }
+    }
+
+    /** An earlier release would have filled the database, and left its position. */
+    private Optional<ByteBuffer> loadStamps() {
+        try {
+            return file.load("it cannot keep its database")
+                    .filter(in -> wal.recovered().bootCount() - in.getLong() <= 1);
+        } catch (IOException e) {
+            jobs.warn("continues, but " + e.getMessage());
+            return Optional.empty();
+        }
     }
 
     /** Returns where the stored state is, if the log can continue from there. */
     Optional<Snapshot> resume() throws IOException {
         byte[] position = database.position();
         if (position == null || position.length == 0) {
+            jobs.log("finds no position in its database, and fills it");
             return Optional.empty();
         }
         long found;
@@ -55,15 +81,16 @@ final class Positions {
             return Optional.empty();
         }
         drawStamp(found, state.index());
+        stored = position.clone();
         return Optional.of(state);
     }
 
-    /** An earlier release would have filled the database, and left its position. */
     private void checkStamp(long found, long index) throws IOException {
-        String stranger = "it is of another directory, or of an earlier state of this one";
-        ByteBuffer in = file.load(stranger).orElseThrow(() -> new IOException(stranger));
-        require(wal.recovered().bootCount() - in.getLong() <= 1, "another program has opened the log meanwhile");
-        require(found == in.getLong() || (found == in.getLong() && index <= in.getLong()), stranger);
+        ByteBuffer in = stamps.orElseThrow(
+                () -> new IOException("this log is new, or another program has opened it meanwhile"));
+        require(
+                found == in.getLong() || (found == in.getLong() && index <= in.getLong()),
+                "it is of another directory, or of an earlier state of this one");
     }
 
     private void checkLog(Snapshot state) throws IOException {
@@ -83,18 +110,33 @@ final class Positions {
     /** Ends each stored position. Call this before the state is cleared. */
     void forget() throws IOException {
         drawStamp(0, 0);
+        stored = NONE;
     }
 
     private void drawStamp(long found, long index) throws IOException {
         stamp = new SecureRandom().nextLong();
+        save(stamp, found, index);
+    }
+
+    private void save(long newest, long found, long index) throws IOException {
         ByteBuffer out =
                 ByteBuffer.allocate(4 * Long.BYTES).putLong(wal.recovered().bootCount());
-        file.save(out.putLong(stamp).putLong(found).putLong(index).array());
+        file.save(out.putLong(newest).putLong(found).putLong(index).array());
     }
 
     byte[] of(Snapshot state) {
         byte[] bytes = SnapshotCodec.encode(new Snapshot(state.index(), state.term(), state.confState(), NONE));
         ByteBuffer out = ByteBuffer.allocate(Integer.BYTES + Long.BYTES + bytes.length);
         return PacketCodec.seal(out.putInt(0).putLong(stamp).put(bytes).array());
+    }
+
+    /** Returns a result for each command. Two members on one database would apply each command twice. */
+    List<byte[]> apply(List<Database.Command> commands, byte[] position) {
+        if (stored.length > 0 && !Arrays.equals(stored, database.position())) {
+            throw new IllegalStateException("position() does not return what the last apply has got."
+                    + " Store it also for an empty batch, and give each member a database of its own");
+        }
+        stored = position;
+        return database.apply(commands, position.clone());
     }
 }

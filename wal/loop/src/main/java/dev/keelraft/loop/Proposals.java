@@ -61,7 +61,8 @@ final class Proposals<T> {
 
     static <T> Outcome<T> redirection(long leader, long self, String reason) {
         return leader == 0 || leader == self
-                ? Outcome.failed(UNAVAILABLE, 0, reason + "try again")
+                ? Outcome.failed(
+                        UNAVAILABLE, 0, reason + (leader == 0 ? "this member knows no leader: " : "") + "try again")
                 : Outcome.failed(NOT_LEADER, leader, reason + "ask member " + Long.toUnsignedString(leader));
     }
 

@@ -136,6 +136,9 @@ final class Reads {
     private Outcome<byte[]> query(byte[] question, long index) {
         try {
             return Requests.copyOf(question == NO_QUESTION ? null : machine.query(question), index);
+        } catch (DatabaseMachine.Failure e) {
+            jobs.warn("cannot answer a question", e);
+            return Outcome.failed(UNAVAILABLE, 0, e.toString());
         } catch (Throwable e) {
             jobs.stopIfFatal(e);
             return Outcome.failed(INVALID, 0, "the query has failed: " + e);

@@ -173,4 +173,15 @@ class AddressesTest {
                     .isEqualTo(Kind.OK);
         }
     }
+
+    @Test
+    void a_member_that_gives_a_wrong_address_names_it() {
+        Group wrong = new Group();
+        wrong.usesAddresses = true;
+        wrong.start(1L, 2L, 3L);
+        wrong.options = (id, builder) -> builder.address(id, "typo");
+        wrong.restart(3);
+        wrong.tick(130);
+        assertThat(wrong.warnings).anyMatch(line -> line.matches("member 3 hears no other member.*'typo'.*"));
+    }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.RawNode;
 import dev.keelraft.loop.Outcome.Kind;
 import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.testkit.WalDisk;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -112,6 +113,21 @@ class BackupTest {
                 assertThatThrownBy(() -> next.add(1)).hasMessageContaining("the backup ");
             }
         }
+    }
+
+    @Test
+    void after_a_failed_start_no_empty_group_begins() {
+        byte[] whole = backUpThreeCommands();
+        next.founders = List.of(1L);
+        WalDisk disk = new WalDisk(1, new Dice(5), next.walOptions);
+        give(Arrays.copyOf(whole, 10));
+        assertThatThrownBy(() -> next.start(1, disk, new Tally())).hasMessageContaining("cut off");
+        giveNone();
+        assertThatThrownBy(() -> next.start(1, disk, new Tally())).hasMessageContaining("has not stored its backup");
+        give(whole);
+        next.start(1, disk, new Tally());
+        next.tick(30);
+        assertThat(next.read(1)).isEqualTo("3");
     }
 
     @Test

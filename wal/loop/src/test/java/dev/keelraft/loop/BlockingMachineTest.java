@@ -166,7 +166,7 @@ class BlockingMachineTest {
         group.machines = _ -> new StoredTally() {
             @Override
             List<byte[]> apply(List<Database.Command> batch, byte[] position) {
-                return List.of();
+                return super.apply(batch, position).subList(0, 0);
             }
         };
         group.start(1L);

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.RawNode;
 import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.testkit.WalDisk;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -140,6 +143,15 @@ class DatabaseTest {
     }
 
     @Test
+    void members_that_share_a_database_stop_before_a_command_is_applied_twice() {
+        group.machines = _ -> database(1);
+        group.founders = List.of(1L, 2L);
+        group.founders.forEach(group::add);
+        group.tick(50);
+        assertThat(group.warnings).anyMatch(line -> line.matches(".* stops after .* a database of its own"));
+    }
+
+    @Test
     void a_leader_gives_its_database_no_entry_that_its_own_log_lacks() {
         group.hasMachineExecutors = true;
         group.start(1L, 2L, 3L).member(1).hangDisk();
@@ -175,24 +187,58 @@ class DatabaseTest {
     }
 
     @Test
-    void a_damaged_snapshot_matters_only_if_the_start_needs_it() throws IOException {
-        group.start(1L);
-        writeAroundSnapshot();
-        group.restart(1);
-        Path file = group.member(1)
-                .wal
-                .snapshotDirectory()
-                .resolve(group.member(1).wal.recovered().snapshotFile().name());
-        Files.write(file, new byte[] {0, 0, 0, 99});
-        group.restart(1);
-        group.tick(30);
-        assertThat(group.call(1, RawNode::leader)).isOne();
-        assertThat(group.read(1)).isEqualTo("13");
-
+    void a_start_that_fails_costs_no_restore() {
+        group.start(1L).write(2, 1);
         group.stop(1);
-        for (Tally machine : new Tally[] {new StoredTally(), new Tally()}) {
+        group.options = (_, builder) -> builder.fromBackup(InputStream.nullInputStream());
+        assertThatThrownBy(() -> startAgain(1)).hasMessageContaining("the backup");
+        group.options = (_, _) -> {};
+        startAgain(1);
+        assertThat(database(1).clears).isOne();
+    }
+
+    @Test
+    void a_query_that_fails_in_the_database_may_be_repeated_elsewhere() {
+        group.start(1L);
+        database(1).isBroken = true;
+        assertThat(group.settled(group.member(1).loop.query(new byte[1], 0)).toString())
+                .contains("UNAVAILABLE", "a bad page");
+        assertThat(group.warnings).singleElement().asString().contains("a bad page");
+    }
+
+    @Test
+    void a_damaged_snapshot_is_replaced_after_a_start_that_does_not_need_it() throws IOException {
+        damageSnapshot();
+        startAgain(1);
+        assertThat(group.warnings).singleElement().asString().contains("the file is damaged");
+        group.stop(1);
+        databases.clear();
+        startAgain(1);
+        assertThat(group.read(1)).isEqualTo("13");
+    }
+
+    @Test
+    void no_machine_gets_a_damaged_snapshot() throws IOException {
+        damageSnapshot();
+        for (Tally machine : List.of(new StoredTally(), new Tally())) {
             assertThatThrownBy(() -> group.start(1, group.member(1).disk, machine))
                     .hasMessageContaining("the file is damaged. Move it away");
         }
+    }
+
+    private void damageSnapshot() throws IOException {
+        group.paddingBytes = 3 << 19;
+        group.start(1L);
+        writeAroundSnapshot();
+        group.restart(1);
+        Wal wal = group.member(1).wal;
+        Path file =
+                wal.snapshotDirectory().resolve(wal.recovered().snapshotFile().name());
+        group.tick(30);
+        group.stop(1);
+        assertThat(group.warnings).isEmpty();
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[3]++;
+        Files.write(file, bytes);
     }
 }

@@ -11,6 +11,7 @@ class StoredTally extends Tally {
 
     final List<Integer> batches = new ArrayList<>();
     int clears;
+    boolean isBroken;
     private final List<Version> versions = new ArrayList<>(List.of(new Version(0, new byte[0])));
 
     List<byte[]> apply(List<Database.Command> batch, byte[] position) {
@@ -52,7 +53,10 @@ class StoredTally extends Tally {
             }
 
             @Override
-            public byte[] query(byte[] question) {
+            public byte[] query(byte[] question) throws IOException {
+                if (isBroken) {
+                    throw new IOException("a bad page");
+                }
                 return StoredTally.this.query(question);
             }
 

@@ -43,7 +43,7 @@ record Flags(
             --address is for a further member, and for one that has moved.
             --first-start creates the log. Give it once. To replace a member that has lost its log, add 1000 to its id,
             or give --replaces. That needs a majority. If a majority has lost its logs, follow kernel/docs/rescue.md first.
-            --from-backup begins a new group with that state. Give it to each founder, with --first-start.
+            --from-backup begins a new group with that state. Give it to each founder, at each start until the group serves.
             --plaintext allows an address beyond the loopback. This server has no TLS.""";
 
     /** Reads the arguments, or throws {@link IllegalArgumentException}. */

@@ -24,7 +24,8 @@ class PairsTest {
         LOST_POSITION("position() does not return"),
         LATE_CAPTURE("pin the state in capture()"),
         EMPTY_CLEAR("clear() has left"),
-        REVERSED_BATCH("another result in a batch");
+        REVERSED_BATCH("another result"),
+        IGNORED_EMPTY_BATCH("position() does not return");
 
         final String cause;
 
@@ -83,6 +84,9 @@ class PairsTest {
                 }
                 case REVERSED_BATCH -> {
                     return super.apply(commands.reversed(), position).reversed();
+                }
+                case IGNORED_EMPTY_BATCH -> {
+                    return commands.isEmpty() ? results : super.apply(commands, position);
                 }
                 case LATE_CAPTURE, EMPTY_CLEAR -> {
                     return super.apply(commands, position);

@@ -353,7 +353,9 @@ final class Incidents {
         int size = world.history.size();
         world.await("there is a large snapshot", 3 * PATIENCE, () -> {
             var _ = world.history.write(operator.leader(), 20);
-            return world.history.size() > size + 2 * Server.ENTRIES_PER_SNAPSHOT;
+            return world.history.size() > size + 2 * Server.ENTRIES_PER_SNAPSHOT
+                    && world.running.values().stream()
+                            .allMatch(server -> server.wal.storage().firstIndex() > 1);
         });
         world.paddingBytes = 0;
         world.releases = false;
