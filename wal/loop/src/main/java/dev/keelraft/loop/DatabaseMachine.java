@@ -14,11 +14,6 @@ record DatabaseMachine(Database database) implements Machine {
         Failure(Exception cause) {
             super("the database has failed: " + cause, cause);
         }
-
-        @Override
-        public String toString() {
-            return String.valueOf(getMessage());
-        }
     }
 
     private interface Action {

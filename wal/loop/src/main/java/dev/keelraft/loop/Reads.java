@@ -133,12 +133,13 @@ final class Reads {
         });
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Outcome<byte[]> query(byte[] question, long index) {
         try {
             return Requests.copyOf(question == NO_QUESTION ? null : machine.query(question), index);
         } catch (DatabaseMachine.Failure e) {
-            jobs.warn("cannot answer a question", e);
-            return Outcome.failed(UNAVAILABLE, 0, e.toString());
+            jobs.warn("cannot answer a question, because " + e.getMessage());
+            return Outcome.failed(UNAVAILABLE, 0, String.valueOf(e.getMessage()));
         } catch (Throwable e) {
             jobs.stopIfFatal(e);
             return Outcome.failed(INVALID, 0, "the query has failed: " + e);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The page's database passes the testkit's check, and each mistake in it gets its cause. */
 class PairsTest {
-    private enum Mistake {
+    enum Mistake {
         COMMIT_FOR_EACH_COMMAND("not stored atomically"),
         POSITION_AFTER_COMMIT("not stored atomically"),
         POSITION_BEFORE_COMMANDS("not stored atomically"),
