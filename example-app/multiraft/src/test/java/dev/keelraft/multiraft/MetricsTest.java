@@ -144,6 +144,10 @@ class MetricsTest {
             Await.that(
                     "it is ready",
                     () -> read(raft).of("keel_ready") == 1 && read(raft).of("keel_open_requests") == 0);
+            Await.that(
+                    "a slow start no longer counts as a blocked loop",
+                    () -> lines.with("its loop is blocked for").size()
+                            == lines.with("its loop is no longer blocked").size());
             Readings before = read(raft);
             cluster.beforeCall = bytes -> mayContinue.join();
             List<CompletableFuture<Outcome>> writes;
