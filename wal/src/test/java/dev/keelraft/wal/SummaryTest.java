@@ -165,6 +165,19 @@ class SummaryTest {
     }
 
     @Test
+    void a_summary_with_any_changed_byte_is_written_again() {
+        fill(6);
+        host.close();
+        byte[] whole = files.content(LAYOUT.summary(2));
+        for (int at = 0; at < whole.length; at++) {
+            MemoryFiles changed = files.copy();
+            changed.flip(LAYOUT.summary(2), 8L * at + at % 8);
+            Driver.open(changed, Driver.smallOptions(1)).close();
+            assertThat(changed.content(LAYOUT.summary(2))).as("byte %s", at).isEqualTo(whole);
+        }
+    }
+
+    @Test
     void a_summary_that_breaks_a_rule_or_is_malformed_costs_one_slow_open() {
         fill(6);
         host.close();

@@ -188,12 +188,13 @@ class BackupTest {
         give(backUpThreeCommands());
         Group drill = new Group().withSeed(3);
         drill.options = next.options;
-        WalDisk leftover = drill.start(1L, 2L, 3L).backUp(3);
-        next.start(1L, 2L, 3L).stop(3);
-        next.start(3, leftover, new Tally());
+        drill.start(1L, 2L, 3L).add(4);
+        drill.change(1, ChangeType.ADD_LEARNER, 4);
+        drill.tick(10);
+        next.start(1L, 2L, 3L).start(4, drill.backUp(4), new Tally());
         next.tick(40);
         next.write(1, 1);
-        assertThat(next.member(3).machine.commands).isEqualTo(3);
+        assertThat(next.warnings).anyMatch(line -> line.contains("member 4 is of another group"));
         assertThat(next.member(2).loop.stopped()).isNotDone();
     }
 

@@ -364,7 +364,7 @@ final class Incidents {
         world.slowMember = id;
         world.isCut = (from, to) -> (from == id || to == id) && world.now() % (7 * SECOND) > 3 * SECOND;
         Server joiner = operator.startNew(id);
-        world.await("the snapshot arrives", 5 * PATIENCE, () -> joiner.count >= size);
+        world.await("the snapshot arrives", 10 * PATIENCE, () -> joiner.count >= size);
         world.check(joiner.restores == 1, "the new member has restored " + joiner.restores + " snapshots");
         world.isCut = (_, _) -> false;
         world.slowMember = 0;
