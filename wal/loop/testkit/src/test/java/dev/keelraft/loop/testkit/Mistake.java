@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 /** The usual mistakes of a host, as edits of the sources of the loop and of {@link LoopHost}. */
@@ -26,15 +27,13 @@ enum Mistake {
             "private void append(Ready ready) {",
             "private void append(Ready ready) { if (ready.entries().isEmpty()) return;"),
     APPLIES_NO_CHANGE_OF_MEMBERS(
-            "call applyConfChange",
-            "if (entry.type().isConfChange())",
-            "if (entry.type().isConfChange()) { return; } else if (false)"),
+            "call applyConfChange", "applyChange(entry); } else", "observer.applied(entry); pass(entry); } else"),
     SNAPSHOT_WITH_NEWER_MEMBERS(
             "give a snapshot the members at its index",
             "save(node, snapshot,",
             "save(node, new Snapshot(snapshot.index(), snapshot.term(), node.status().confState(), snapshot.data()),"),
     SERVES_A_READ_BEFORE_ITS_INDEX(
-            "serve a read only when its index is applied", "confirmed.element().index <= progress.index", "true"),
+            "serve a read only when its index is applied", "reads.element().index <= progress.index", "true"),
     /** The log truncates by itself, unless the host takes the entries for ones that it has stored before. */
     TRUNCATES_NO_SUFFIX(
             "Call wal.append for each Ready",
@@ -57,8 +56,8 @@ enum Mistake {
     STORES_NO_SNAPSHOT("with its snapshot", "observer.appends(ready); wal.append(ready, file.prepared());", ""),
     INSTALLS_NO_SNAPSHOT(
             "install the snapshot",
-            "restore(stored);",
-            "",
+            "() -> restore(ready.snapshot(), stored)",
+            "() -> {}",
             "restored(ready.snapshot(), stored);",
             "progress.isRestoring = false;"),
     INSTALLS_IN_THE_BACKGROUND(
@@ -66,32 +65,34 @@ enum Mistake {
     RESTORES_NO_STATE("install the snapshot", "machine.restore(in);", "in.available();"),
     APPLIES_TWICE(
             "apply each entry once",
-            "byte[] result = isCommand",
-            "if (isCommand) machine.apply(entry.index(), entry.data()); byte[] result = isCommand"),
+            "return isCommand(entry) ?",
+            "if (isCommand(entry)) machine.apply(entry.index(), entry.data()); return isCommand(entry) ?"),
     APPLIES_TWICE_FROM_A_LONGER_ENTRY(
             "apply each entry once",
-            "loop.propose(command)",
+            "own.isPresent() ? own.get().propose(command) : loop.propose(command)",
             "loop.propose(java.util.Arrays.copyOf(command, command.length + 1))",
-            "byte[] result = isCommand",
+            "return isCommand(entry) ? machine.apply(entry.index(), entry.data().clone())",
             "byte[] bare = java.util.Arrays.copyOf(entry.data(), Math.max(0, entry.data().length - 1));"
-                    + " if (isCommand) machine.apply(entry.index(), bare); byte[] result = isCommand",
-            "entry.data().clone()",
-            "bare"),
+                    + " if (isCommand(entry)) machine.apply(entry.index(), bare); return isCommand(entry) ? machine.apply(entry.index(), bare)"),
     SKIPS_A_COMMAND(
-            "apply each entry once", "isCommand ?", "isCommand && entry.index() % 50 == 0 ? new byte[8] : isCommand ?"),
+            "apply each entry once",
+            "return isCommand(entry) ?",
+            "return isCommand(entry) && entry.index() % 50 == 0 ? new byte[8] : isCommand(entry) ?"),
     APPLIES_BEFORE_THE_COMMIT(
             "apply only committedEntries()",
-            "if (!ready.committedEntries().isEmpty()) { waiting.add(ready); }",
-            "ready.entries().forEach(this::apply); node.applied(ready);"),
+            "if (!ready.committedEntries().isEmpty()) { waiting.add(new Waiting(ready, ticks)); }",
+            "for (Entry each : ready.entries()) if (each.type().isConfChange()) { observer.applied(each);"
+                    + " observer.configured(each.index(), node.applyConfChange(each).confState()); } else execute(each); node.applied(ready);"),
     APPLIES_EMPTY_ENTRIES("that have a payload", "entry.payloadBytes() > 0", "true"),
     REJECTS_A_CHANGE_ALONE(
             "alike on all members",
-            "if (entry.type().isConfChange())",
-            "if (entry.type().isConfChange() && entry.term() > 1 && node.status().id() == 2) { node.rejectConfChange(entry); observer.configured(entry.index(), node.status().confState()); } else if (entry.type().isConfChange())"),
+            "applyChange(entry); } else",
+            "if (entry.term() > 1 && node.status().id() == 2) { observer.applied(entry); node.rejectConfChange(entry);"
+                    + " observer.configured(entry.index(), node.status().confState()); pass(entry); } else applyChange(entry); } else"),
     ANSWERS_BEFORE_THE_COMMIT(
             "answer a write only when",
             "request.index = result.index(); open.add(request);",
-            "request.end((Outcome) Outcome.ok(new byte[8]));"),
+            "request.end((Outcome) Outcome.ok(new byte[8], 1));"),
     ANSWERS_FOR_ANOTHER_TERM(
             "the same index and term",
             "ticksAsFollower >= electionTicks",
@@ -103,7 +104,7 @@ enum Mistake {
     LEADER_READS_WITHOUT_ASKING(
             "call readIndex for each read",
             "byte[] context = ByteBuffer",
-            "if (node.leader() == node.status().id()) { batch.forEach(read -> read.end(query(read.bytes))); return; } byte[] context = ByteBuffer"),
+            "if (node.leader() == node.status().id()) { batch.forEach(read -> read.end(query(read.bytes, progress.index))); return; } byte[] context = ByteBuffer"),
     SERVES_A_READ_WITH_AN_EARLIER_ONE(
             "call readIndex for each read",
             "byte[] context = ByteBuffer",
@@ -114,8 +115,8 @@ enum Mistake {
             "boolean isRestoring; long commandIndex;",
             "progress.index = entry.index();",
             "progress.index = entry.index(); if (entry.payloadBytes() > 0) progress.commandIndex = entry.index();",
-            "confirmed.element().index <= progress.index",
-            "confirmed.element().index <= progress.commandIndex"),
+            "reads.element().index <= progress.index",
+            "reads.element().index <= progress.commandIndex"),
     REPORTS_NO_ENTRY("Site.applied", "site.applied(entry);", ""),
     REPORTS_NO_MEMBERS("Site.configured", "site.configured(index, members);", ""),
     IGNORES_READ_STATES("readStates()", "ready.readStates()", "new ReadState[0]"),
@@ -123,47 +124,41 @@ enum Mistake {
     NEVER_CALLS_PERSISTED("persisted", "node.persisted(ready);", ""),
     CALLS_PERSISTED_ONLY_AFTER_A_SYNC(
             "each Ready once, in order", "node.persisted(ready);", "if (ready.mustSync()) node.persisted(ready);"),
-    NEVER_CALLS_APPLIED("call advance", "node.applied(waiting.remove());", "waiting.remove();"),
+    NEVER_CALLS_APPLIED("call advance", "node.applied(waiting.remove().ready());", "waiting.remove();"),
     NEVER_TICKS("call tick", "node.tick();", "", "clockTicks++;", ""),
     TICKS_ONLY_BY_ITS_TIMER("overdue ticks before any other call", "any -> config.leaseReads()", "any -> false"),
     NEVER_CALLS_ENTRIES_FETCHED("call entriesFetched", "jobs.onLoop(node::entriesFetched)", "{}"),
     ENCODES_A_LATER_STATE(
             "capture the state at the index",
-            "jobs.onDisk(() -> write(capture, file -> save(node, snapshot, file, now)));",
-            "jobs.onDisk(() -> jobs.onLoop(() -> write(machine.capture(), file -> save(node, snapshot, file, now))));",
-            "Machine.Capture capture = machine.capture();",
-            ""),
+            "Machine.Capture captured = machine.capture(); jobs.onDisk(() -> onDisk.accept(captured));",
+            "jobs.onDisk(() -> jobs.onLoop(() -> onDisk.accept(machine.capture())));"),
     ENCODES_AFTER_THE_NEXT_WRITE(
             "capture the state at the index",
-            "jobs.onDisk(() -> write(capture, file -> save(node, snapshot, file, now)));",
-            "writes.add(0, () -> {}, true, () -> write(machine.capture(), file -> save(node, snapshot, file, now)));",
-            "Machine.Capture capture = machine.capture();",
-            ""),
+            "isCapturing = true;",
+            "isCapturing = true; writes.add(0, () -> {}, true, () -> write(machine.capture(), file -> save(node, snapshot, file, now))); if (false)"),
     ENCODES_ON_A_DISK_THREAD(
             "capture the state at the index",
-            "write(capture,",
-            "write(machine.capture(),",
-            "Machine.Capture capture = machine.capture();",
-            ""),
+            "Machine.Capture captured = machine.capture(); jobs.onDisk(() -> onDisk.accept(captured));",
+            "jobs.onDisk(() -> onDisk.accept(machine.capture()));"),
     /** Waits for the thread only so that each run of a seed is the same. */
     ENCODES_ON_ITS_OWN_THREAD(
             "capture the state at the index",
-            "Machine.Capture capture = machine.capture();",
-            "Machine.Capture capture = java.util.concurrent.CompletableFuture.supplyAsync(machine::capture).exceptionally(e -> out -> {}).join();"),
+            "captured = machine.capture();",
+            "captured = java.util.concurrent.CompletableFuture.supplyAsync(machine::capture).exceptionally(e -> out -> {}).join();"),
     SAVES_AN_OVERTAKEN_SNAPSHOT("Drop this snapshot", "if (snapshot.index() < newest.index())", "if (false)"),
     BOOTSTRAPS_A_LATER_MEMBER(
             "join on later ones",
-            "RawNode.join(config, wal.storage())",
-            "RawNode.bootstrap(config, wal.storage(), List.of(1L, config.id()))",
+            "RawNode.join(config, storage)",
+            "RawNode.bootstrap(config, storage, List.of(1L, config.id()))",
             "dice.chance(5)",
             "false"),
-    BOOTSTRAPS_AT_EACH_START("restart", "if (!wal.storage().isNew()) { return RawNode", "if (false) { return RawNode"),
+    BOOTSTRAPS_AT_EACH_START("restart", "if (wal.storage().isNew()) { return founders", "if (true) { return founders"),
     RESTARTS_WITH_THE_FOUNDERS(
             "stored with the state",
             "Applied.of(snapshot)",
             "snapshot.isNone() || founders.isEmpty() ? Applied.of(snapshot) : new Applied(snapshot.index(), dev.keelraft.model.ConfState.of(founders))"),
     /** Without {@code savedSnapshot}, the kernel cannot see this itself. */
-    RESTARTS_ITS_OWN_STORAGE_WITH_THE_FOUNDERS("give restart the members", "wal.storage(), Applied.of(snapshot)", """
+    RESTARTS_ITS_OWN_STORAGE_WITH_THE_FOUNDERS("give restart the members", "storage, Applied.of(snapshot)", """
             new dev.keelraft.Storage() {
                 public dev.keelraft.model.HardState hardState() { return wal.storage().hardState(); }
                 public long firstIndex() { return wal.storage().firstIndex(); }
@@ -192,7 +187,9 @@ enum Mistake {
 
     Mistake(String duty, String... edits) {
         this.duty = duty;
-        this.edits = List.of(edits);
+        // The edits are for a machine on the loop's thread.
+        this.edits = Stream.concat(Stream.of("loop = machineBlocks", "loop = false"), Stream.of(edits))
+                .toList();
     }
 
     /** Returns the options that simulate a loop with this mistake, whose classes go into a new folder of the directory. */
