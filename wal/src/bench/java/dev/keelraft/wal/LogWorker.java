@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  *   open                        opens or creates the log; returns its last index
  *   append GROUPS COUNT SYNCS   appends COUNT entries to each group for each sync; returns the longest time of one sync
  *                               with its appends
- *   fill GROUPS COUNT ROUNDS    does the same, with a sync in every 64th round and the last. Not for etcd
+ *   fill GROUPS COUNT ROUNDS N  does the same, with a sync in every 64th round and the last. raft-engine writes N groups at once. Not for etcd
  *   release KEPT                releases all entries of group 0 except for the last ones
  *   check GROUP FIRST           reads from an index to the end; returns how many entries have the right payload
  *   random COUNT                does the same for single entries of group 0 at random indexes
