@@ -56,17 +56,19 @@ final class Diagnosis {
         if (!cluster.options().hasOwnHosts() || found.rule() != Rule.LIVENESS || found.namesDuty()) {
             return found;
         }
-        for (SimulatedMember member : cluster.memberList()) {
-            if (member.hasEndedItself() && !cluster.removals().isKnownTo(member)) {
-                return found.explained("The host of node " + member.id() + " has stopped. "
-                        + Duty.RUN_UNTIL_REMOVED.text() + ". " + Duty.DRIVE_NODE.text());
-            }
-        }
-        // A member that is stuck can also silence a lane, so a run with both names both.
         Optional<String> omitted = cluster.memberList().stream()
                 .flatMap(member -> member.omissions().flatMap(Omissions::describe).stream()
                         .map(text -> "The host of node " + member.id() + " " + text))
                 .findFirst();
+        // A host may learn of its removal in its own way, so its stop need not be the cause.
+        for (SimulatedMember member : cluster.memberList()) {
+            if (member.hasEndedItself() && !cluster.removals().isKnownTo(member)) {
+                return found.explained("The host of node " + member.id() + " has stopped. "
+                        + Duty.RUN_UNTIL_REMOVED.text() + ". " + Duty.DRIVE_NODE.text()
+                        + omitted.map(text -> ". " + text).orElse(""));
+            }
+        }
+        // A member that is stuck can also silence a lane, so a run with both names both.
         Optional<String> causes = Stream.concat(lanes.describeStuck(cluster).stream(), omitted.stream())
                 .reduce((first, second) -> first + ". " + second);
         if (causes.isPresent()) {
