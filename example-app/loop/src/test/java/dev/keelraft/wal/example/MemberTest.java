@@ -228,8 +228,7 @@ class MemberTest {
         Files.move(directory.resolve("m2"), directory.resolve("wiped"));
         Files.move(directory.resolve("lost"), directory.resolve("m2"));
         start(1);
-        start(2);
-        Await.that("the refusal", () -> errors.toString(UTF_8).contains("member 2 was removed: use a new id"));
+        assertThat(start(2).loop.stopped()).succeedsWithin(Await.PATIENCE).isEqualTo(true);
     }
 
     @Test
