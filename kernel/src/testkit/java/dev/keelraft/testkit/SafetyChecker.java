@@ -27,6 +27,9 @@ import java.util.Set;
  * hosts send, store and apply, and does not rely on what nodes report about themselves.
  */
 final class SafetyChecker {
+    /** Also the members that have left. A leader that has not applied their removal still counts their acknowledgements. */
+    private final Set<SimulatedMember> everyMember = new HashSet<>();
+
     private final SimulatedCluster cluster;
 
     /** The leader of each term: the member that has sent something as its leader. */
@@ -461,7 +464,8 @@ final class SafetyChecker {
 
     private boolean isOnQuorum(ConfState members, Entry entry) {
         Set<Long> holders = new HashSet<>();
-        for (SimulatedMember member : cluster.members().values()) {
+        everyMember.addAll(cluster.members().values());
+        for (SimulatedMember member : everyMember) {
             if (member.expectedLog().isDurableOnAnyDisk(entry)) {
                 holders.add(member.id());
             }
