@@ -45,6 +45,7 @@ class SettingsPagesTest {
                         "withCacheBytes", String.valueOf(options.cacheBytes()),
                         "onItsOwnThread", String.valueOf(options.ownThread()),
                         "withPreparer", options.preparer().isEmpty() ? "none" : "an executor",
+                        "withUncheckedSnapshots", options.checksSnapshots() ? "checked" : "unchecked",
                         "withRandom", options.random().getClass().getSimpleName(),
                         "withClock",
                                 options.clock().equals(InstantSource.system()) ? "system clock" : "another clock"));
