@@ -138,6 +138,7 @@ public final class AsyncLoop {
     /**
      * Writes a backup, with each write that was acknowledged before this call: see {@link Builder#fromBackup}. Each member takes
      * the call, one at a time. A thread for the disk writes a capture to the stream, and flushes it. Close and sync it afterwards.
+     * A stream that blocks holds that thread, and delays {@link #stopped}: close the stream to end the backup.
      *
      * @return the size of the state in bytes. After any outcome but {@code OK}, discard what the stream has got
      */

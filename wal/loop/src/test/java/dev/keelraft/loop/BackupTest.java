@@ -93,6 +93,17 @@ class BackupTest {
     }
 
     @Test
+    void a_stream_that_holds_the_leaders_only_thread_for_the_disk_costs_its_leadership() {
+        old.start(1L, 2L, 3L).member(1).hangDisk();
+        var backup = old.member(1).loop.backup(OutputStream.nullOutputStream());
+        old.write(1, 1);
+        old.tick(120);
+        assertThat(old.call(2, RawNode::leader)).isIn(2L, 3L);
+        old.member(1).resumeDisk();
+        assertThat(old.settled(backup).kind()).isEqualTo(Kind.OK);
+    }
+
+    @Test
     void a_stop_ends_an_open_backup() {
         old.start(1L).member(1).hangDisk();
         var backup = old.member(1).loop.backup(OutputStream.nullOutputStream());

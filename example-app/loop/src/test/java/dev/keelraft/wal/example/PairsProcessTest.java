@@ -41,14 +41,37 @@ class PairsProcessTest extends Processes {
         ports.clear();
         choosePorts(2);
         directory = Files.createDirectory(directory.resolve("next"));
+        assertThat(start(1, Dying.class).onExit().join().exitValue()).isEqualTo(Dying.STATUS);
+        assertThat(start(1).onExit().join().exitValue()).isEqualTo(2);
+        assertThat(directory.resolve("1.log")).content().contains("give --from-backup again");
+        flagsOfRestart.add("--from-backup=" + backup);
         start(1);
         start(2);
         assertThat(await(2, "a")).isEqualTo(writes + " a=b");
         write(1);
+        flagsOfRestart.clear();
+        kill(1);
+        start(1);
+        assertThat(await(1, "a")).isEqualTo(writes + " a=b");
     }
 
-    private void start(int id) throws IOException {
-        start(id, PairsServer.class, "--enable-native-access=ALL-UNNAMED");
+    /** Dies when its log exists, and before its loop has started. */
+    static final class Dying {
+        static final int STATUS = 9;
+
+        public static void main(String[] flags) {
+            Member.runDatabase(
+                    _ -> {
+                        Runtime.getRuntime().halt(STATUS);
+                        throw new AssertionError();
+                    },
+                    flags,
+                    (member, _) -> member.backUp());
+        }
+    }
+
+    private Process start(int id) throws IOException {
+        return start(id, PairsServer.class, "--enable-native-access=ALL-UNNAMED");
     }
 
     /** A write without an answer may have been applied. */

@@ -29,6 +29,7 @@ abstract class Processes {
 
     final List<Integer> ports = new ArrayList<>();
     final List<String> flagsOfFirstStart = new ArrayList<>();
+    final List<String> flagsOfRestart = new ArrayList<>();
     private final Map<Integer, Process> processes = new TreeMap<>();
 
     @TempDir
@@ -66,6 +67,8 @@ abstract class Processes {
         if (!Files.exists(data)) {
             command.add("--first-start");
             command.addAll(flagsOfFirstStart);
+        } else {
+            command.addAll(flagsOfRestart);
         }
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(
