@@ -100,6 +100,26 @@ class ComparisonTest {
     @Test
     @LongRun
     @EnabledOnOs(OS.LINUX)
+    void keel_loop_takes_part_in_the_rows_with_one_group(@TempDir Path directory) {
+        int status = run(
+                "--sides=keel-loop",
+                "--rows=1:4096x94,1:readx8a,3:128x1",
+                "--turns=1",
+                "--seconds=0.1",
+                "--warm-up=0",
+                "--options=-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+                "--directory=" + directory);
+
+        assertThat(status).as(progress.toString(UTF_8)).isZero();
+        assertThat(progress.toString(UTF_8)).contains("each member has the acknowledged writes");
+        assertThat(out.toString(UTF_8))
+                .containsPattern("\\| 1 \\| 4 KiB, 94 in flight \\| [\\d,.]*[1-9][\\d,.]* \\|\n")
+                .contains("not measured, because it runs one group");
+    }
+
+    @Test
+    @LongRun
+    @EnabledOnOs(OS.LINUX)
     void the_same_processes_take_writes_without_a_line_and_then_through_relays(@TempDir Path directory) {
         int status = run(
                 "--sides=keel",

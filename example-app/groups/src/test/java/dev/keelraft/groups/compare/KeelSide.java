@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** keel-multiraft. The words {@code tls}, {@code forward} and {@code watch} in the name of the side change how it is used. */
+/** keel-multiraft, or keel-loop if the name of the side has the word {@code loop}. The words {@code tls}, {@code forward} and {@code watch} change how it is used. */
 final class KeelSide implements Side {
     /** A member must create so many groups within an election timeout. */
     private static final int GROUPS_PER_ORDER = 250;
@@ -22,6 +22,7 @@ final class KeelSide implements Side {
 
     KeelSide(String name, String java, List<String> options, String firstClassPath) {
         this.name = name;
+        require(!isLoop() || !(usesTls() || watches()), "invalid side '" + name + "': keel-loop has no tls or watch");
         jvm = new Jvm(java, 1, options);
         this.firstClassPath = firstClassPath;
         for (String path : paths(firstClassPath).toList()) {
@@ -62,6 +63,10 @@ final class KeelSide implements Side {
         return true;
     }
 
+    private boolean isLoop() {
+        return hasWord("loop");
+    }
+
     private boolean usesTls() {
         return hasWord("tls");
     }
@@ -73,6 +78,9 @@ final class KeelSide implements Side {
 
     @Override
     public Optional<String> whyNot(Row row) {
+        if (isLoop() && (row.groups() > 1 || row.kind() == Row.Kind.KILL)) {
+            return Optional.of("it runs one group, and is not restarted");
+        }
         return forwards() && row.isOnLine()
                 ? Optional.of("the capacity of the line does not count forwarded commands")
                 : Optional.empty();
@@ -97,7 +105,11 @@ final class KeelSide implements Side {
         List<String> classPath = Stream.concat(paths(firstClassPath), paths(System.getProperty("java.class.path")))
                 .toList();
         return jvm.member(
-                properties, classPath, "KeelServer", id, List.of("forward=" + forwards(), "watch=" + watches()));
+                properties,
+                classPath,
+                isLoop() ? "LoopServer" : "KeelServer",
+                id,
+                List.of("forward=" + forwards(), "watch=" + watches()));
     }
 
     @Override

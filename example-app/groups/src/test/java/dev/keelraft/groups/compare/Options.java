@@ -35,6 +35,7 @@ record Options(
                                     GROUPS:BYTES:line-half and GROUPS:BYTES:line-twice write at half and at twice the
                                     capacity of a line of 100 Mbit/s with a round trip of 30 ms
               --sides SIDE,...      default: dragonboat,keel. jraft and ratis need a build with -Ppeers.
+                                    keel is keel-multiraft, and keel-loop takes part in the rows with one group.
                                     Further sides have names such as keel-g1 or dragonboat-2.
                                     keel-tls uses TLS, keel-forward sends each write to a process that does not lead its
                                     group, and keel-watch has a listener of the leaders. Ratios compare each side with the first

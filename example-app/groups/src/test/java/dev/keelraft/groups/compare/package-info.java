@@ -1,5 +1,5 @@
 /**
- * Compares keel-multiraft with dragonboat, SOFAJRaft and Apache Ratis. {@code METHOD.md} has the command and the method.
+ * Compares keel-loop and keel-multiraft with dragonboat, SOFAJRaft and Apache Ratis. {@code METHOD.md} has the command and the method.
  *
  * <p>{@code Comparison} is the command. Its {@code Schedule} gives each {@code Side} a {@code Cluster} of three processes, and
  * measures the rows on them in turns. {@code Report} prints the {@code Results}.
