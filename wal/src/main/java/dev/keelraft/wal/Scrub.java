@@ -1,20 +1,19 @@
 package dev.keelraft.wal;
 
-import dev.keelraft.model.Entry;
 import dev.keelraft.wal.internal.format.Summary;
 import dev.keelraft.wal.internal.index.FrameIndex;
 import dev.keelraft.wal.internal.index.Group;
 import dev.keelraft.wal.internal.index.Groups;
 import dev.keelraft.wal.internal.index.Segments;
+import dev.keelraft.wal.internal.read.EntryRequest;
 import java.util.Collections;
 import java.util.Iterator;
-import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the entries that an open skips, group after group and round after round: see {@link Wal#scrub}. Thread-safe. */
 final class Scrub {
-    /** A look at a group counts as so many bytes, and so does each entry besides its payload. */
+    /** A look at a group counts as so many bytes. */
     private static final int STEP_BYTES = 64;
 
     private final Segments segments;
@@ -84,11 +83,10 @@ final class Scrub {
             endOfRow = frames.endIndex(frames.rowOf(nextIndex));
         }
         try {
-            List<Entry> entries = views.readerOf(owner, views.of(owner)).read(nextIndex, Long.MAX_VALUE, maxBytes);
-            nextIndex += entries.size();
-            return entries.stream()
-                    .mapToLong(entry -> entry.data().length + STEP_BYTES)
-                    .sum();
+            EntryRequest request = EntryRequest.checking(nextIndex, maxBytes);
+            var _ = views.readerOf(owner, views.of(owner)).read(request);
+            nextIndex = request.next();
+            return maxBytes - request.leftBytes();
         } catch (WalReleased e) {
             return STEP_BYTES;
         } catch (WalCorrupt | WalFailed reported) {

@@ -86,7 +86,11 @@ public final class WalReader {
             throw new IllegalArgumentException(
                     "invalid range [" + low + ", " + high + "): the first index is 1, and high is no count");
         }
-        return fileReads.asConsumer(() -> collect(new EntryRequest(low, high, maxBytes)));
+        return read(new EntryRequest(low, high, maxBytes));
+    }
+
+    List<Entry> read(EntryRequest request) {
+        return fileReads.asConsumer(() -> collect(request));
     }
 
     private List<Entry> collect(EntryRequest request) {
@@ -131,7 +135,7 @@ public final class WalReader {
 
     /** Returns the intact entries. Only the read that begins at the damage fails. */
     private List<Entry> beforeDamage(EntryRequest request, FramePlace place, Exception reason) {
-        if (!request.entries().isEmpty()) {
+        if (request.hasBegun()) {
             return request.entries();
         }
         damage.add(group, place, reason);

@@ -3,12 +3,17 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
+import dev.keelraft.Readys;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.files.ForwardingFiles;
 import dev.keelraft.wal.files.OpenFile;
 import dev.keelraft.wal.internal.directory.Layout;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -18,6 +23,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how a running log finds, reports and loses damage. */
 class UnreadableEntriesTest {
@@ -197,6 +203,28 @@ class UnreadableEntriesTest {
         }
 
         assertThat(host.wal().unreadableEntries()).hasSameElementsAs(expected);
+    }
+
+    @Test
+    void a_scrub_copies_no_entry(@TempDir Path directory) {
+        WalOptions options = WalOptions.defaults().withSegmentBytes(1 << 20);
+        try (Wal wal = Wal.create(directory, new WalIdentity(1, 1), options)) {
+            for (long index = 1; index <= 300; index++) {
+                wal.append(Readys.of(
+                        new HardState(1, 0, index), Snapshot.NONE, List.of(Entry.normal(1, index, new byte[20_000]))));
+            }
+            wal.sync();
+            wal.scrub(ALL);
+            ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+            long readBefore = wal.stats().readBytes();
+            long allocatedBefore = threads.getCurrentThreadAllocatedBytes();
+
+            wal.scrub(ALL);
+
+            assertThat(threads.getCurrentThreadAllocatedBytes() - allocatedBefore)
+                    .isLessThan(2_000_000);
+            assertThat(wal.stats().readBytes() - readBefore).isGreaterThan(5_000_000);
+        }
     }
 
     @Test

@@ -88,6 +88,7 @@ public final class FrameCursor {
             rewind();
         }
         long end = Math.min(place.endIndex(), lastIndex + 1);
+        request.maybeSkip(end, place.bytes());
         while (request.next() < end && !request.isComplete()) {
             while (index != request.next()) {
                 if (!records.next()) {
