@@ -6,12 +6,18 @@ import static dev.keelraft.multiraft.Status.Condition.LACKING_VOTER;
 import static dev.keelraft.multiraft.Status.Condition.LEADERLESS;
 import static dev.keelraft.multiraft.Status.Condition.LEADING;
 import static dev.keelraft.multiraft.internal.loop.Outcomes.ofKind;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.multiraft.Outcome.Kind;
+import dev.keelraft.multiraft.internal.disk.Founders;
+import dev.keelraft.multiraft.internal.rescue.Rescue;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Rot;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,6 +153,30 @@ class MultiRaftTest {
             assertThat(status.problem()).isEmpty();
             assertThat(status.damagedFile()).isEmpty();
             assertThat(List.of(status.isSlow(), status.isDiskFull())).containsOnly(false);
+        }
+    }
+
+    @LongRun
+    @Test
+    void a_rescue_skips_the_commands_of_an_intact_log_and_refuses_a_damaged_one() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft raft = cluster.start(1, cluster.builder(1).snapshotAfter(1000, 1L << 30));
+            cluster.create(7);
+            for (int i = 0; i < 40; i++) {
+                byte[] command = ("\0command " + i + "." + " ".repeat(1 << 20)).getBytes(UTF_8);
+                LocalCluster.insist(() -> raft.write(7, command));
+            }
+            raft.close();
+            Path data = directory.resolve("process 1");
+            try (Wal wal = Wal.open(data, Wal.identityIn(data).orElseThrow(), WalOptions.defaults())) {
+                var _ = new Rescue(wal, new Founders(wal, 1, List.of(1L)), List.of(), List.of(), true);
+                assertThat(wal.stats().readBytes()).isLessThan(4 << 20);
+            }
+
+            Rot.inText(data.resolve("raft"), "command 3.");
+            assertThatThrownBy(() -> cluster.builder(1).planRescue(List.of(), directory))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContaining("checksum");
         }
     }
 

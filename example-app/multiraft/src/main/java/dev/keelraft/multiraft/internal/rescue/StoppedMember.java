@@ -52,9 +52,11 @@ public final class StoppedMember {
         snapshot = wal.recovered(Ids.key(group, member)).snapshot();
     }
 
-    public Survey.Log survey() {
+    /** Unless the log is known to be intact, this reads each entry: a damaged log must not replace the other copies. */
+    public Survey.Log survey(boolean isIntact) {
         long commit = Math.max(storage.hardState().commit(), snapshot.index());
-        List<Entry> changes = entries(entry -> entry.type().isConfChange());
+        List<Entry> changes =
+                isIntact ? changes() : entries(entry -> entry.type().isConfChange());
         long highestSerial = changes.stream()
                 .flatMap(entry -> ConfChange.decode(entry).stream())
                 .flatMap(change -> change.changes().stream())
@@ -83,6 +85,17 @@ public final class StoppedMember {
         }
         entries(State::isCommand).forEach(entry -> catalog.apply(entry.index(), entry.data()));
         return catalog.groups().boxed().toList();
+    }
+
+    private List<Entry> changes() {
+        List<Entry> changes = new ArrayList<>();
+        for (long next = snapshot.index() + 1; next <= storage.lastIndex(); next++) {
+            next = storage.nextConfChange(next);
+            if (next <= storage.lastIndex()) {
+                changes.addAll(storage.entries(next, next + 1, 0));
+            }
+        }
+        return changes.stream().filter(entry -> entry.type().isConfChange()).toList();
     }
 
     private List<Entry> entries(Predicate<Entry> isWanted) {

@@ -16,6 +16,7 @@ import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.WalReport;
+import dev.keelraft.wal.WalVerdict;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitOption;
@@ -45,7 +46,8 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
             throw new IOException(
                     isCut ? settings.cutLogProblem() : report.verdict().text());
         }
-        List<Finding> plan = forces ? rescue(settings.directory, lines) : rescueCopy(lines);
+        boolean isIntact = report.verdict().kind() != WalVerdict.Kind.DAMAGED;
+        List<Finding> plan = forces ? rescue(settings.directory, isIntact, lines) : rescueCopy(isIntact, lines);
         plan.stream()
                 .filter(finding -> finding.verdict() != Verdict.HAS_MAJORITY)
                 .forEach(finding -> lines.add("group " + finding.group() + ": " + describe(finding)));
@@ -63,7 +65,7 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
     }
 
     /** Each open writes to a log, and an inspection does not show the members. So a plan is made on a copy. */
-    private List<Finding> rescueCopy(List<String> lines) throws IOException {
+    private List<Finding> rescueCopy(boolean isIntact, List<String> lines) throws IOException {
         Path copy = Files.createTempDirectory("keel-rescue");
         try {
             for (String name : List.of("raft", "STORE", "MEMBERS", "PEERS", "MARKS")) {
@@ -71,7 +73,7 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
                     copy(settings.directory.resolve(name).toAbsolutePath(), copy.resolve(name));
                 }
             }
-            return rescue(copy, lines);
+            return rescue(copy, isIntact, lines);
         } finally {
             try (Stream<Path> files = Files.walk(copy)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -106,7 +108,7 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
         }
     }
 
-    private List<Finding> rescue(Path directory, List<String> lines) throws IOException {
+    private List<Finding> rescue(Path directory, boolean isIntact, List<String> lines) throws IOException {
         boolean isTcp = settings.network.isEmpty();
         Map<Long, Long> proof = new Proof(Map.of(), false).encode();
         for (long process : lost) {
@@ -122,8 +124,8 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
         WalOptions options = WalOptions.defaults().withSegmentBytes(Settings.SEGMENT_BYTES);
         try (Wal wal = Wal.open(directory, settings.identity(), options)) {
             Founders founders = new Founders(wal, settings.process, settings.founderIds());
-            Rescue rescue =
-                    new Rescue(wal, founders, isTcp ? settings.readAddresses().peers() : settings.founderIds(), lost);
+            Rescue rescue = new Rescue(
+                    wal, founders, isTcp ? settings.readAddresses().peers() : settings.founderIds(), lost, isIntact);
             if (surveys.isPresent()) {
                 rescue.exchange(surveys.get());
             }

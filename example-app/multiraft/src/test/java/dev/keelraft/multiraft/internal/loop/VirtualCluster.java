@@ -355,7 +355,7 @@ public final class VirtualCluster {
         kill(id);
         Wal wal = WalDisk.walOf(member(id).disk.open());
         Rescue rescue =
-                new Rescue(wal, new Founders(wal, id, founderIds), member(id).peers(), lost);
+                new Rescue(wal, new Founders(wal, id, founderIds), member(id).peers(), lost, id % 2 == 0);
         rescue.exchange(surveys);
         return rescue;
     }
