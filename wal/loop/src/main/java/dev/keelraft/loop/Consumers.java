@@ -36,6 +36,10 @@ final class Consumers {
         }
     }
 
+    boolean areWaiting() {
+        return !waiting.isEmpty();
+    }
+
     void wake() {
         while (!waiting.isEmpty()
                 && waiting.element().index() <= log.hardState().commit()) {

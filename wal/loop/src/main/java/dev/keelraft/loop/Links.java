@@ -45,6 +45,10 @@ final class Links {
     }
 
     private final Map<Long, Link> links = new TreeMap<>();
+
+    /** The members that have sent pieces in this turn, with the address that those have named. */
+    private final Map<Long, String> dueReceipts = new TreeMap<>();
+
     private final WalIdentity self;
     private final Transport.ByAddress transport;
     private final Addresses addresses;
@@ -242,10 +246,17 @@ final class Links {
 
     /** A joiner may not know the address of its leader yet. */
     void receive(Packet packet, Packet.Piece piece, Consumer<byte[]> packets) {
-        long member = packet.from();
-        String address = packet.addresses().textOf(member);
-        Packet receipt = bare(link(member).pieces.receive(piece, packets));
-        transmit(member, address.isEmpty() ? addresses.of(member) : address, encode(receipt, member));
+        link(packet.from()).pieces.receive(piece, packets);
+        dueReceipts.put(packet.from(), packet.addresses().textOf(packet.from()));
+    }
+
+    /** The pieces of a turn share one receipt. */
+    void sendReceipts() {
+        dueReceipts.forEach((member, address) -> transmit(
+                member,
+                address.isEmpty() ? addresses.of(member) : address,
+                encode(bare(link(member).pieces.receipt()), member)));
+        dueReceipts.clear();
     }
 
     void receive(long member, Packet.PieceReceipt receipt) {

@@ -85,7 +85,7 @@ final class Pieces {
     }
 
     /** Passes on the packets that a piece completes. After a restart of the receiver, a packet may lack its beginning, and is lost. */
-    Packet.PieceReceipt receive(Packet.Piece piece, Consumer<byte[]> packets) {
+    void receive(Packet.Piece piece, Consumer<byte[]> packets) {
         if (piece.stream() != theirStream || piece.confirmed() > arrived) {
             theirStream = piece.stream();
             arrived = piece.confirmed();
@@ -107,6 +107,9 @@ final class Pieces {
                 packets.accept(whole);
             }
         }
+    }
+
+    Packet.PieceReceipt receipt() {
         return new Packet.PieceReceipt(theirStream, arrived, Window.bitsOf(ahead -> held.containsKey(arrived + ahead)));
     }
 }

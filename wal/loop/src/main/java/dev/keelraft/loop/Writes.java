@@ -1,10 +1,12 @@
 package dev.keelraft.loop;
 
+import dev.keelraft.Ready;
 import dev.keelraft.loop.Jobs.Job;
 import dev.keelraft.loop.internal.Observer;
 import dev.keelraft.wal.Wal;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Writes to the log in order, one batch at a time. What arrives during a sync shares the next one: a group commit. */
 final class Writes {
@@ -14,7 +16,23 @@ final class Writes {
     /** With entries of this many bytes in the queue, the loop drops appends, and refuses proposals. */
     static final long MAX_WAITING_BYTES = 64 << 20;
 
-    private record Write(long bytes, Job onDisk, boolean mustSync, Job then) {}
+    private record Write(
+            long bytes,
+            Job onDisk,
+            boolean mustSync,
+            @Nullable Ready ready,
+            Job then) {
+        /**
+         * Ask this only when the earlier writes are durable: until then, a Ready hides those messages. One without a hard state
+         * has the node's messages to itself.
+         */
+        boolean hasOnlyCommit() {
+            return !mustSync
+                    && ready != null
+                    && !ready.hardState().isEmpty()
+                    && ready.messagesAfterPersist().isEmpty();
+        }
+    }
 
     private final List<Write> waiting = new ArrayList<>();
     private final Wal wal;
@@ -22,6 +40,7 @@ final class Writes {
     private final Observer observer;
     private long waitingBytes;
     private boolean isWriting;
+    private boolean isHurried;
     private long ticksOfOpenWrite;
 
     Writes(Wal wal, Jobs jobs, Observer observer) {
@@ -33,7 +52,19 @@ final class Writes {
     /** Queues a job for the disk, and what the loop does when that is done and synced. */
     void add(long bytes, Job onDisk, boolean mustSync, Job then) {
         waitingBytes += bytes;
-        waiting.add(new Write(bytes, onDisk, mustSync, then));
+        waiting.add(new Write(bytes, onDisk, mustSync, null, then));
+    }
+
+    /** A commit index alone waits for the next write or tick. A job of its own would delay the entries that follow it. */
+    void add(Ready ready, Job onDisk, Job then) {
+        long bytes = Snapshots.bytesOf(ready.entries());
+        waitingBytes += bytes;
+        waiting.add(new Write(bytes, onDisk, ready.mustSync(), ready, then));
+    }
+
+    /** Lets no commit index in the queue wait. */
+    void hurry() {
+        isHurried = !waiting.isEmpty();
     }
 
     boolean isFull() {
@@ -46,6 +77,7 @@ final class Writes {
 
     void tick() {
         ticksOfOpenWrite += isWriting ? 1 : 0;
+        hurry();
     }
 
     long ticksOfOpenWrite() {
@@ -55,7 +87,10 @@ final class Writes {
     void maybeWrite() {
         if (isWriting || waiting.isEmpty()) {
             return;
+        } else if (!isHurried && waiting.stream().allMatch(Write::hasOnlyCommit)) {
+            return;
         }
+        isHurried = false;
         isWriting = true;
         List<Write> batch = List.copyOf(waiting);
         waiting.clear();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.ReadPolicy;
+import dev.keelraft.Ready;
 import dev.keelraft.loop.internal.Observer;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.ChangeType;
@@ -22,12 +23,14 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -78,6 +81,9 @@ final class Group {
     OptionalInt maxPacketBytes = OptionalInt.empty();
     int largestPacketBytes;
     long sentBytes;
+    final Set<Long> jobsThatAppend = new HashSet<>();
+    private long jobsRun;
+    int packetsSent;
     int chunksSent;
     int transfersBegun;
 
@@ -177,6 +183,11 @@ final class Group {
         }
 
         @Override
+        public void appends(Ready ready) {
+            jobsThatAppend.add(jobsRun);
+        }
+
+        @Override
         public void restores() {
             takesNextJob = takesRestore;
         }
@@ -228,6 +239,7 @@ final class Group {
         Packet packet = decode(to, bytes);
         largestPacketBytes = Math.max(largestPacketBytes, bytes.length);
         sentBytes += bytes.length;
+        packetsSent++;
         if (!packet.items().isEmpty() && packet.items().getFirst() instanceof Packet.Chunk chunk) {
             chunksSent++;
             transfersBegun += chunk.offset() == 0 ? 1 : 0;
@@ -399,6 +411,7 @@ final class Group {
 
     void runJobs() {
         while (!jobs.isEmpty()) {
+            jobsRun++;
             jobs.remove().run();
         }
     }
