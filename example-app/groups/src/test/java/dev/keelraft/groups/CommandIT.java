@@ -71,6 +71,17 @@ class CommandIT {
 
     @Test
     @LongRun
+    void the_server_starts_from_an_aot_cache() throws Exception {
+        try (UserShell shell = new UserShell(directory)) {
+            shell.run("ln -s \"$CHECKOUT/example-app\" .");
+
+            assertThat(shell.follow(Checkout.blocksOf("example-app/multiraft/performance.md", "An AOT cache")))
+                    .containsSubsequence("ok added", "AOTCache creation is complete", "ok added");
+        }
+    }
+
+    @Test
+    @LongRun
     void a_copy_needs_only_the_published_library() throws Exception {
         List<Block> blocks = Checkout.blocksOf(PAGE, "Copy it");
         assertThat(blocks.get(0).content())
