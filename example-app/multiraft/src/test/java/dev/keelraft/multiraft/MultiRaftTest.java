@@ -162,6 +162,7 @@ class MultiRaftTest {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
             MultiRaft raft = cluster.start(1, cluster.builder(1).snapshotAfter(1000, 1L << 30));
             cluster.create(7);
+            cluster.create(8);
             for (int i = 0; i < 40; i++) {
                 byte[] command = ("\0command " + i + "." + " ".repeat(1 << 20)).getBytes(UTF_8);
                 LocalCluster.insist(() -> raft.write(7, command));
@@ -176,7 +177,13 @@ class MultiRaftTest {
             Rot.inText(data.resolve("raft"), "command 3.");
             assertThatThrownBy(() -> cluster.builder(1).planRescue(List.of(), directory))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("checksum");
+                    .hasMessageContainingAll("group 7", "discard");
+
+            MultiRaft restarted = cluster.start(1);
+            LocalCluster.insist(() -> restarted.discard(7));
+            restarted.close();
+            assertThat(cluster.builder(1).planRescue(List.of(), directory))
+                    .anyMatch(line -> line.contains("1 with a majority"));
         }
     }
 
