@@ -157,6 +157,22 @@ class ThreadsTest {
     }
 
     @Test
+    void the_heap_keeps_few_applied_entries() throws IOException {
+        Wal wal = open();
+        AsyncLoop loop = AsyncLoop.builder(config().build(), List.of(1L), new Tally(), (_, _) -> {})
+                .start(wal, Runnable::run, Runnable::run);
+        IntStream.range(0, 25).forEach(i -> loop.tick());
+
+        long first = loop.propose(new byte[100_000]).join().index();
+        IntStream.range(0, 9).forEach(i -> loop.propose(new byte[100_000]).join());
+        var _ = loop.call(_ -> wal.storage().entries(first + 9, first + 10, 0)).join();
+        assertThat(wal.stats().cacheMisses()).isZero();
+        var _ = loop.call(_ -> wal.storage().entries(first, first + 1, 0)).join();
+        assertThat(wal.stats().cacheMisses()).isPositive();
+        loop.stop();
+    }
+
+    @Test
     void a_file_that_cannot_be_deleted_costs_one_warning() throws IOException {
         Wal wal = open();
         Files.createDirectories(wal.snapshotDirectory().resolve("lost+found/inner"));
