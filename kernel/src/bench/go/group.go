@@ -19,7 +19,6 @@ type node struct {
 	applied   uint64
 	compacted uint64
 	commands  int
-	reads     int
 }
 
 // group is three nodes in one goroutine. Messages pass by reference, unless encodes is set.
@@ -92,7 +91,6 @@ func (n *node) handleReady() []message {
 			n.commands++
 		}
 	}
-	n.reads += len(ready.ReadStates)
 	n.raw.Advance(ready)
 	if n.applied-n.compacted >= compactEvery {
 		n.compacted = n.applied

@@ -26,12 +26,8 @@ final class FreshParts {
     }
 
     void run(LogPrograms programs) throws IOException {
-        // etcd's log has one group, and is read only when it is opened.
-        boolean suitsEtcd = List.of("small", "fresh", "releases").contains(part);
         for (var log : programs.fresh().entrySet()) {
-            if (suitsEtcd || !log.getKey().equals("etcd")) {
-                rounds.start(log.getKey(), log.getValue());
-            }
+            rounds.start(log.getKey(), log.getValue());
         }
         rounds.run(1, (log, round) -> open(log, 0));
         switch (part) {
@@ -97,7 +93,6 @@ final class FreshParts {
                 turn -> turn.seconds() * 1e6 / 5000);
     }
 
-    /* RocksDB replays its own log only at the first open. */
     private void reopenings(String title, long last) throws IOException {
         table.cost(
                 "first open of " + title + " after a kill, ms",

@@ -13,6 +13,18 @@ import java.util.stream.Stream;
  * <p>The first argument is a directory on the disk to measure. Further arguments select some of {@link #PARTS}, and
  * the logs that {@link LogPrograms} knows. {@code steady} selects all {@link #STEADY_PARTS}, and {@code consumers} and {@code opens} likewise. The ratios compare the
  * first log with each other log.
+ *
+ * <ul>
+ *   <li>Each log has its own process, and makes each write durable before the next one. raft-engine does not
+ *       compress, because the payloads are random. The file system of the page is ext4 without a journal.
+ *   <li>The logs run in at least five rounds, in random order, after two for warm-up. A process is suspended while
+ *       the others run, so its background work counts.
+ *   <li>Afterwards each process is killed. A new one checks the last index and compares the payloads; with many
+ *       groups, those of every 37th.
+ *   <li>The JVMs use G1, and touch 512 MiB of heap before they are measured. The opens of a fresh log read from the
+ *       page cache.
+ *   <li>Keel runs without {@code onItsOwnThread}, with which each append also passes a queue.
+ * </ul>
  */
 public final class LogComparison {
     private static final List<String> STEADY_PARTS =

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 final class LogPrograms {
     static final List<String> NAMES =
-            List.of("keel", "keel-preparer", "keel-own-thread", "raft-engine", "rocksdb", "etcd");
+            List.of("keel", "keel-preparer", "keel-own-thread", "raft-engine");
 
     private static final Path BUILT = Path.of("target/bench/peers").toAbsolutePath();
     private static final String CLASS_PATH = System.getProperty("java.class.path");
@@ -73,11 +73,6 @@ final class LogPrograms {
                         "--target-dir=" + BUILT);
                 fresh.put(name, List.of(BUILT + "/release/raft-engine-worker"));
                 steady.put(name, List.of(BUILT + "/release/steady-worker"));
-            }
-            case "rocksdb" -> fresh.put(name, java(classPath, RocksWorker.class.getName()));
-            case "etcd" -> {
-                build(name, "go", "build", "-C", "src/bench/go", "-buildvcs=false", "-o", BUILT + "/etcd");
-                fresh.put(name, List.of(BUILT + "/etcd"));
             }
             default -> throw new IllegalArgumentException("unknown part or log: " + name + ". The logs are " + NAMES);
         }

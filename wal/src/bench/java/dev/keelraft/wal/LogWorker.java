@@ -16,14 +16,14 @@ import java.util.stream.Stream;
 
 /**
  * Runs the commands of {@link FreshParts} on one log, and answers each with {@code = NANOSECONDS RESULT}. The
- * programs in {@code src/bench/go} and {@code src/bench/rust} do the same.
+ * program in {@code src/bench/rust} does the same.
  *
  * <pre>
  *   size BYTES                  sets the length of the payloads
  *   open                        opens or creates the log; returns its last index
  *   append GROUPS COUNT SYNCS   appends COUNT entries to each group for each sync; returns the longest time of one sync
  *                               with its appends
- *   fill GROUPS COUNT ROUNDS N  does the same, with a sync in every 64th round and the last. raft-engine writes N groups at once. Not for etcd
+ *   fill GROUPS COUNT ROUNDS N  does the same, with a sync in every 64th round and the last. raft-engine writes N groups at once
  *   release KEPT                releases all entries of group 0 except for the last ones
  *   check GROUP FIRST           reads from an index to the end; returns how many entries have the right payload
  *   random COUNT                does the same for single entries of group 0 at random indexes

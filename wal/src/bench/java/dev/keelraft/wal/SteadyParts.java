@@ -8,7 +8,26 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The parts of {@link LogComparison} that run {@link SteadyLoad}, with the commands of {@link SteadyWorker}. */
+/**
+ * The parts of {@link LogComparison} that run {@link SteadyLoad}, with the commands of {@link SteadyWorker}.
+ *
+ * <ul>
+ *   <li>A write has 48 entries of 512 to 1,536 bytes, and one sync. Its groups are drawn by Zipf's law. A tenth of
+ *       the groups is idle, and never releases its entries. Every 256 MiB, each other group compacts if it has at
+ *       least 50 entries.
+ *   <li>Each log first writes 768 MiB, or 1.5 GiB with 10,000 groups. Seven turns of 128 MiB follow. Before each
+ *       turn, the log's files are dropped from the page cache.
+ *   <li>With snapshot files, a second thread writes and syncs 64 bytes for each snapshot, and deletes the replaced
+ *       files. Otherwise Keel's snapshots share one empty file.
+ *   <li>raft-engine reuses files of 64 MiB, and purges on a second thread. Its purge threshold determines its disk
+ *       space: 512 MiB, or 768 MiB with 10,000 groups, instead of the default 10 GiB. A group that a purge names
+ *       compacts early if it has 16 committed entries.
+ *   <li>A catch-up reads whole groups from the files, 1 MiB at a time. Among 1,000 groups, it skips the ten busiest.
+ *       Keel uses {@code readInBackground}; raft-engine reads on the calling thread.
+ *   <li>Heap is the JVM's heap after a collection, or raft-engine's resident anonymous memory, after the last turn.
+ *       Disk is the allocated space after each turn, without snapshot files.
+ * </ul>
+ */
 final class SteadyParts {
     private static final int TURNS = 7;
     private static final int WARM_UP_READS = 8;
