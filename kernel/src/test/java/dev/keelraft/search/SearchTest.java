@@ -10,13 +10,9 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.search.Input.Kind;
 import dev.keelraft.search.Violation.Rule;
 import dev.keelraft.testsupport.LongRun;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -85,23 +81,5 @@ class SearchTest {
         List<Input> trace = List.of(new Input(2, Kind.TIMEOUT));
         assertThatThrownBy(() -> new Group(SMALL).repeat(trace, Rule.ELECTION_SAFETY.broken("term 2 is won twice")))
                 .hasMessageContainingAll("new nodes do not repeat", "2: timeout");
-    }
-
-    @Test
-    void the_page_has_the_bounds_and_the_fault_of_each_start() throws IOException {
-        List<String> page = Files.readAllLines(Path.of("docs", "search.md"));
-        for (Start start : Starts.all()) {
-            assertThat(page.stream()
-                            .filter(line -> line.startsWith("| " + start + " |"))
-                            .collect(Collectors.joining()))
-                    .contains(
-                            "| " + start.maxTerm() + " " + cell(start.budgets()),
-                            cell(start.nightly()),
-                            "| " + start.fault() + ": ");
-        }
-    }
-
-    private static String cell(List<Budget> budgets) {
-        return budgets.stream().map(Budget::toString).collect(Collectors.joining(", ", "| ", " |"));
     }
 }

@@ -4,7 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
 
-/** What the manual allows a host or a log to do. The table in {@code kernel/docs/simulation.md} explains each constant. */
+/** What the manual allows a host or a log to do. {@link FreedomsTest} fails if a constant never occurs. */
 enum Freedom {
     SENT_BEFORE_WRITE,
     SENT_DURING_WRITE,
@@ -33,6 +33,7 @@ enum Freedom {
     COMMIT_OF_BATCH_LOST,
     FIRST_COMMIT_LOST_TWICE,
     COMMIT_LOST_BEFORE_SNAPSHOT,
+    /** Only with a log that ignores {@code mustSync} for a commit index. Only safety is promised then. */
     COMMIT_OF_TWO_CHANGES_LOST;
 
     /** Counts how often runs have used each freedom. */

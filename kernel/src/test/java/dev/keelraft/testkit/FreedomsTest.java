@@ -6,9 +6,6 @@ import dev.keelraft.testkit.Fault.Kind;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
@@ -84,12 +81,6 @@ class FreedomsTest {
         assertThat(counts.used()).as("%s", counts).contains(Freedom.values());
         assertThat(coverage.of(Coverage.Seen.UNSYNCED_LOST)).isPositive();
         assertThat(coverage.of(Coverage.Seen.RETRIED)).isPositive();
-    }
-
-    @Test
-    void the_manual_lists_each_freedom() throws IOException {
-        String page = Files.readString(Path.of(System.getProperty("basedir", ""), "docs/simulation.md"));
-        assertThat(Freedom.values()).allSatisfy(freedom -> assertThat(page).containsPattern(freedom + "\\b"));
     }
 
     private SimulationOptions freeHosts(long seed) {

@@ -15,6 +15,26 @@
  * <p>The hosts of this package do what the documentation of the kernel requires, and no more. Where it leaves a choice,
  * each run draws one from its seed; see {@link dev.keelraft.testkit.HostChoices}.
  *
+ * <p>A run demands the following:
+ *
+ * <ul>
+ *   <li>After the faults, the simulator heals only a <i>core</i>: a majority of each configuration that still
+ *       matters. Each other member stays stopped or cannot send. With pre-vote and check-quorum on all members, it
+ *       may also receive nothing, flap, or reach only some members.
+ *   <li>The group must then commit a new command and answer a read, each within 30 election timeouts, or 60 with
+ *       priorities or without pre-vote. Finally all members are healed, and each must catch up. A limit begins again
+ *       whenever a member stores or applies more of the entries that it lacked.
+ *   <li>A leader of the testkit's own hosts sends no more than {@code FlowChecker} allows. A follower that stays slow
+ *       must catch up, and may be sent at most three times what it lacked.
+ * </ul>
+ *
+ * <p>Of 13 seeds, four generate the settings once for the run, three use the defaults, and six generate them for each
+ * member and each start. The last two kinds also aim faults at rare moments, leave out ticks if the host implements
+ * {@code passTicks}, and rescue copies of the group. In two of seven seeds, the default hosts confirm reads with
+ * questions in packets. In one of eleven, the founders begin with {@code restart} at index 0; a run with your own
+ * host, log, state machine or settings always bootstraps. {@code Report.coverage} prints how often each fault and
+ * state occurred. {@code SimulationMain --help} explains runs from the command line.
+ *
  * <p>To use the simulator, read {@code Simulation}, {@code SimulationOptions}, {@code Host}, {@code Site} and {@code Violation}.
  * To change it, continue in this order:
  *

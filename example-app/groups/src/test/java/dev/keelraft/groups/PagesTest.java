@@ -20,7 +20,6 @@ class PagesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "../multiraft/design.md",
                 "../multiraft/README.md",
                 "../multiraft/metrics.md",
                 "../multiraft/operations.md",

@@ -6,7 +6,7 @@ enum Excuse {
     RECENT_FAILURE("operations.md", "A failure or a stop that has just begun may take a second to show"),
     UNKNOWN_COPY(
             "../../kernel/docs/cannot-know.md",
-            "a copy stays unnoticed if no process that answers has heard the original after it");
+            "Keel detects an old copy only if a running process has seen a newer state of that directory");
 
     final String page;
     final String sentence;
