@@ -22,7 +22,7 @@ type member struct {
 	commands []byte            // random bytes, so that compression gains nothing
 }
 
-// open starts all groups. METHOD.md has the reasons for the settings.
+// open starts all groups. DragonboatSide.java has the reasons for the settings.
 func open(id uint64, groups int, ports []string, settings map[string]string) *member {
 	addresses := map[uint64]string{}
 	for i, port := range ports[:3] {

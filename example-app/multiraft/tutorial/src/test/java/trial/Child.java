@@ -7,7 +7,6 @@ import java.nio.file.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongFunction;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBatch;
@@ -17,18 +16,15 @@ import shards.Store;
 /** One process of a {@link Trial}. It answers each line "NUMBER REQUEST" with "NUMBER ANSWER", and ends with its input. */
 final class Child {
     static final int COMMAND_BYTES = 128;
-    static final int LARGE_BYTES = 64 << 10;
     static final int IN_FLIGHT = 3_000;
     private static final int KEYS = 100_000;
     private static final int VALUE_OFFSET = "put 1000000 ".length();
 
     private final SplittableRandom random = new SplittableRandom(1);
-    private final IoMeter meter = new IoMeter();
     private final Path directory;
     private final int groups;
     private volatile MultiRaft raft;
     private volatile RocksDB bare;
-    private volatile int process;
 
     private Child(Path directory, int groups) {
         this.directory = directory;
@@ -63,40 +59,18 @@ final class Child {
         return switch (words[0]) {
             case "open" -> open(number, words[2].split(" "));
             case "create" -> text(raft.create(number));
-            case "write" -> raft == null ? "UNAVAILABLE" : text(raft.write(number, raw(words[2])));
-            case "read" -> text(raft.read(number, raw(words[2])));
-            case "replace" -> text(raft.replace(number, Integer.parseInt(words[2])));
-            case "repair" -> text(raft.repair(number));
-            case "fill" -> text(raft.write(number % groups, raw("put large" + number + " " + large(number))));
-            case "compare" -> {
-                String answer = text(raft.read(number % groups, raw("large" + number)));
-                yield answer.startsWith("OK ") ? "OK " + answer.equals("OK " + large(number)) : answer;
-            }
-            case "commands" -> load(this::write, number, Integer.MAX_VALUE);
-            case "turn", "reads" -> {
+            case "read" -> text(raft.read(number, raw(key())));
+            case "turn" -> {
                 long start = System.nanoTime();
-                long served = raft == null
-                        ? loadBare(number)
-                        : load(words[0].equals("turn") ? this::write : this::read, Long.MAX_VALUE, number);
+                long served = raft == null ? loadBare(number) : load(number);
                 yield served * 1e9 / (System.nanoTime() - start);
             }
-            case "rate" -> {
-                String[] rates = words[2].split(" ");
-                FixedRate writes = new FixedRate(Double.parseDouble(rates[0]), this::write);
-                FixedRate reads = new FixedRate(Double.parseDouble(rates[1]), this::read);
-                FixedRate.run(raft, process, groups, number, List.of(writes, reads));
-                yield writes + " " + reads;
-            }
-            case "leader" ->
-                raft.leader(number).map(leader -> "OK " + leader.process()).orElse("UNAVAILABLE");
-            case "io" -> meter.total(number);
             default -> throw new IllegalArgumentException("unknown request " + words[0]);
         };
     }
 
     /** Takes the address of this process, and then those of the founders. */
     private String open(int process, String[] addresses) throws Exception {
-        this.process = process;
         Map<Integer, String> founders = new HashMap<>();
         for (int founder = 1; founder < addresses.length; founder++) {
             founders.put(founder, addresses[founder]);
@@ -104,32 +78,21 @@ final class Child {
         Database store = new Store(directory.resolve("rocksdb"));
         var builder =
                 MultiRaft.builder(process, directory.resolve("keel"), founders).address(addresses[0]);
-        raft = founders.size() > 1
-                ? builder.open(store)
-                : meter.including(() -> builder.open(meter.excluding(Database.class, store)));
+        raft = builder.open(store);
         raft.closed().exceptionally(Child::fail);
         return "OK ";
     }
 
-    private CompletableFuture<Outcome> write(long group) {
-        return raft.write(group, command());
-    }
-
-    private CompletableFuture<Outcome> read(long group) {
-        return raft.read(group, raw(key()));
-    }
-
     /** Loads the groups that this process leads, and returns how many requests were served. */
-    private long load(LongFunction<CompletableFuture<Outcome>> request, long commands, int millis)
-            throws InterruptedException {
+    private long load(int millis) throws InterruptedException {
         long end = System.nanoTime() + millis * 1_000_000L;
         List<Long> led = raft.status().join().groups(Status.Condition.LEADING);
         int share = IN_FLIGHT * led.size() / groups;
         Semaphore window = new Semaphore(share);
         LongAdder acknowledged = new LongAdder();
-        for (long sent = 0; share > 0 && sent < commands && System.nanoTime() < end; sent++) {
+        while (share > 0 && System.nanoTime() < end) {
             window.acquire();
-            request.apply(led.get(random.nextInt(led.size()))).thenAccept(outcome -> {
+            raft.write(led.get(random.nextInt(led.size())), command()).thenAccept(outcome -> {
                 acknowledged.add(outcome.kind() == Outcome.Kind.OK ? 1 : 0);
                 window.release();
             });
@@ -170,12 +133,6 @@ final class Child {
 
     private String key() {
         return "" + (1_000_000 + random.nextInt(KEYS / groups));
-    }
-
-    private static String large(int seed) {
-        byte[] value = new byte[LARGE_BYTES];
-        new SplittableRandom(seed).nextBytes(value);
-        return new String(value, ISO_8859_1);
     }
 
     private static String text(CompletableFuture<Outcome> request) {

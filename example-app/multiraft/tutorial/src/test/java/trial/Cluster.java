@@ -91,17 +91,6 @@ final class Cluster implements AutoCloseable {
         running.remove(id).destroyForcibly().onExit().join();
     }
 
-    void loseDisk(int id) throws IOException {
-        kill(id);
-        delete(directory.resolve("" + id));
-    }
-
-    long bytes(String folder) throws IOException {
-        try (var files = Files.walk(directory.resolve(folder))) {
-            return files.mapToLong(file -> file.toFile().length()).sum();
-        }
-    }
-
     public void close() throws IOException {
         running.keySet().forEach(this::kill);
         delete(directory);

@@ -18,8 +18,7 @@ import java.util.stream.Stream;
  * {@code raft-engine} run the steady load.
  */
 final class LogPrograms {
-    static final List<String> NAMES =
-            List.of("keel", "keel-preparer", "keel-own-thread", "raft-engine");
+    static final List<String> NAMES = List.of("keel", "keel-preparer", "keel-own-thread", "raft-engine");
 
     private static final Path BUILT = Path.of("target/bench/peers").toAbsolutePath();
     private static final String CLASS_PATH = System.getProperty("java.class.path");

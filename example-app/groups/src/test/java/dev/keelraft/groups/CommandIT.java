@@ -75,7 +75,7 @@ class CommandIT {
         try (UserShell shell = new UserShell(directory)) {
             shell.run("ln -s \"$CHECKOUT/example-app\" .");
 
-            assertThat(shell.follow(Checkout.blocksOf("example-app/multiraft/performance.md", "An AOT cache")))
+            assertThat(shell.follow(Checkout.blocksOf("example-app/multiraft/docs/benchmarks.md", "An AOT cache")))
                     .containsSubsequence("ok added", "AOTCache creation is complete", "ok added");
         }
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class ReadmeChartTest {
     private static final String KERNEL = "kernel/docs/benchmarks.md";
-    private static final String GROUPS = "example-app/groups/BENCHMARK.md";
+    private static final String GROUPS = "example-app/multiraft/docs/benchmarks.md";
     private static final String LOG = "wal/docs/benchmarks.md";
     private static final List<String> LOG_TABLES =
             List.of("| steady load |", "| latency of steady writes |", "| heap and disk |", "| fresh log |");
@@ -57,10 +57,13 @@ class ReadmeChartTest {
     private static String draw() throws IOException {
         Chart chart = new Chart();
         chart.add(
-                "keel-multiraft and SOFAJRaft.",
-                "Up to three groups in three processes, with sockets and syncs.",
-                typicalAndWorst(javaLibrary(5), List.of()));
-        chart.add("keel-multiraft and Ratis.", "The same loads.", typicalAndWorst(javaLibrary(6), List.of()));
+                "keel-loop and SOFAJRaft.",
+                "One group in three processes, with sockets and syncs.",
+                typicalAndWorst(loop(2), List.of()));
+        chart.add("keel-loop and Ratis.", "The same loads.", typicalAndWorst(loop(3), List.of()));
+        chart.add("keel-loop and dragonboat.", "The same loads.", typicalAndWorst(loop(4), List.of()));
+        chart.add("keel-multiraft and SOFAJRaft.", "Up to three groups.", typicalAndWorst(javaLibrary(4), List.of()));
+        chart.add("keel-multiraft and Ratis.", "The same loads.", typicalAndWorst(javaLibrary(5), List.of()));
         chart.add(
                 "keel-multiraft and dragonboat.",
                 "The same method, with up to 1,000 groups.",
@@ -98,18 +101,24 @@ class ReadmeChartTest {
                 .toList();
     }
 
+    private static List<Bar> loop(int column) throws IOException {
+        return table(GROUPS, "| keel-loop, a second |").stream()
+                .map(row -> Bar.of(row.get(0), row.get(column)))
+                .toList();
+    }
+
     /* With 10,000 groups, dragonboat's idle ticks take much of this small machine. */
     private static List<Bar> dragonboat() throws IOException {
-        return table(GROUPS, "| keel / dragonboat |").stream()
+        return table(GROUPS, "| keel-multiraft, a second |").stream()
                 .filter(row -> !row.get(0).equals("10,000"))
-                .map(row -> Bar.of(row.get(0) + " groups, " + row.get(1), row.get(4)))
+                .map(row -> Bar.of(row.get(0) + " groups, " + row.get(1), row.get(3)))
                 .toList();
     }
 
     /* With 100 groups, these libraries run hundreds of threads on this small machine. */
     private static List<Bar> javaLibrary(int column) throws IOException {
-        return table(GROUPS, "| keel / SOFAJRaft | keel / Ratis |").stream()
-                .filter(row -> !row.get(0).equals("100"))
+        return table(GROUPS, "| keel-multiraft, a second |").stream()
+                .filter(row -> List.of("1", "3").contains(row.get(0)))
                 .map(row -> Bar.of(
                         row.get(0) + (row.get(0).equals("1") ? " group, " : " groups, ") + row.get(1), row.get(column)))
                 .toList();

@@ -27,14 +27,14 @@ record Options(
         Path directory) {
     static final String USAGE = """
             usage: java -cp groups.jar:test-classes dev.keelraft.groups.compare.Comparison [FLAG VALUE]... [--threads]
-              --rows ROW,...        default: those of BENCHMARK.md. A row is GROUPS:BYTESxIN_FLIGHT or GROUPS:readxIN_FLIGHT,
+              --rows ROW,...        default: the usual ones. A row is GROUPS:BYTESxIN_FLIGHT or GROUPS:readxIN_FLIGHT,
                                     with an s at its end for a skewed load, or GROUPS:idle, GROUPS:memory or GROUPS:kill.
                                     An a at the end of reads spreads them over all processes, as in 100:readx3000a.
                                     LOAD:half runs a load at a fixed rate, half of the side's own, and adds the row LOAD.
                                     LOAD:fresh runs it on new processes without a warm-up, as in 100:128x3000:fresh.
                                     GROUPS:BYTES:line-half and GROUPS:BYTES:line-twice write at half and at twice the
                                     capacity of a line of 100 Mbit/s with a round trip of 30 ms
-              --sides SIDE,...      default: dragonboat,keel. jraft and ratis need a build with -Ppeers.
+              --sides SIDE,...      default: dragonboat,keel. Further libraries are jraft and ratis.
                                     keel is keel-multiraft, and keel-loop takes part in the rows with one group.
                                     Further sides have names such as keel-g1 or dragonboat-2.
                                     keel-tls uses TLS, keel-forward sends each write to a process that does not lead its

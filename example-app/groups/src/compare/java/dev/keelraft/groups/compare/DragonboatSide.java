@@ -13,7 +13,24 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The program in {@code src/compare/go}. {@code METHOD.md} has the reasons for its settings. */
+/**
+ * The program in {@code src/compare/go}. Its settings are the best that were found for three processes on two
+ * processors.
+ *
+ * <ul>
+ *   <li>The log is tan, with one file for all groups: a write takes less processor time than on Pebble. The row kill
+ *       has Pebble, because tan restarts many groups far more slowly.
+ *   <li>A second worker would cost more processor time for each write. A larger machine needs more.
+ *   <li>The cost of a tick grows with the groups. So the election timeout is 1 s for 100 groups, 3 s for 1,000, and 9
+ *       s for 10,000; for a kill, and on the line, 6 s.
+ *   <li>Quiescence is off: dragonboat calls it experimental, and it would begin only after 20 election timeouts.
+ *   <li>{@code GOGC=400} and {@code GOMEMLIMIT=3GiB} give fewer collections, and more resident memory.
+ *   <li>Above 100 groups the queues are short. With the default ones, a group takes more than 1 MB.
+ *   <li>A snapshot follows 100,000 entries, so dragonboat almost never compacts its log. Check-quorum and pre-vote
+ *       are on, as in Keel.
+ *   <li>Its limit on the log in memory stays off, because it refuses writes for ten election timeouts.
+ * </ul>
+ */
 final class DragonboatSide implements Side {
     private static final String SETTING =
             "log=(tan|pebble)|quiesce=(true|false)|(workers|tick|election|GOGC)=[1-9]\\d{0,4}|GOMEMLIMIT=\\d+[MG]iB";

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Another Java library. Its {@link Server} is in {@code src/compare/java}, which only the Maven profile {@code peers} compiles. */
+/** Another Java library. Its election timeouts are hours, so that the pauses between the turns cause no election. */
 final class PeerSide implements Side {
     enum Library {
         JRAFT("JraftServer", "jraft-core", 1),
@@ -66,7 +66,7 @@ final class PeerSide implements Side {
     public boolean build(Path home) throws IOException {
         Path classes = ownClasses();
         Path jars = classes.resolveSibling("libraries");
-        if (PeerSide.class.getResource(library.serverClass + ".class") == null || !Files.isDirectory(jars)) {
+        if (!Files.isDirectory(jars)) {
             throw new IOException("the side " + name + " needs another build: run Maven with -Ppeers, and use"
                     + " groups.jar and test-classes of example-app/groups/target/peers");
         }
