@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -25,6 +26,17 @@ class ComparisonTest {
 
     private int run(String... args) {
         return Comparison.run(new PrintStream(out, true, UTF_8), new PrintStream(progress, true, UTF_8), args);
+    }
+
+    /** Runs one short turn of each row, which must succeed. */
+    private void runBriefly(Path directory, String... flags) {
+        Stream<String> brief = Stream.of(
+                "--turns=1",
+                "--seconds=0.1",
+                "--options=-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+                "--directory=" + directory);
+        int status = run(Stream.concat(Stream.of(flags), brief).toArray(String[]::new));
+        assertThat(status).as(progress.toString(UTF_8)).isZero();
     }
 
     @Test
@@ -45,20 +57,16 @@ class ComparisonTest {
     @LongRun
     @EnabledOnOs(OS.LINUX)
     void a_tiny_comparison_of_keel_alone_fills_each_table(@TempDir Path directory) {
-        int status = run(
+        runBriefly(
+                directory,
                 "--sides=keel",
                 "--rows=6:128x1,6:readx8,6:readx8a,6:1024x8s,6:128x8:half,6:128x8:fresh,6:idle,6:memory,6:kill",
-                "--turns=1",
-                "--seconds=0.1",
                 "--warm-up=0.1",
                 "--idle=0.2",
                 "--fresh=0.3",
                 "--starts=1",
-                "--threads",
-                "--options=-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
-                "--directory=" + directory);
+                "--threads");
 
-        assertThat(status).as(progress.toString(UTF_8)).isZero();
         assertThat(progress.toString(UTF_8)).contains("each member has the acknowledged writes");
         for (String what : List.of(
                 "128 B, 1 in flight",
@@ -84,16 +92,8 @@ class ComparisonTest {
     @LongRun
     @EnabledOnOs(OS.LINUX)
     void a_side_that_forwards_writes_to_its_only_group_and_finds_the_leader_with_a_listener(@TempDir Path directory) {
-        int status = run(
-                "--sides=keel-forward-watch",
-                "--rows=1:128x1",
-                "--turns=1",
-                "--seconds=0.1",
-                "--warm-up=0",
-                "--options=-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
-                "--directory=" + directory);
+        runBriefly(directory, "--sides=keel-forward-watch", "--rows=1:128x1", "--warm-up=0");
 
-        assertThat(status).as(progress.toString(UTF_8)).isZero();
         assertThat(out.toString(UTF_8)).containsPattern("\\| 1 \\| 128 B, 1 in flight \\| [\\d,.]*[1-9][\\d,.]* \\|\n");
     }
 
@@ -101,16 +101,8 @@ class ComparisonTest {
     @LongRun
     @EnabledOnOs(OS.LINUX)
     void keel_loop_takes_part_in_the_rows_with_one_group(@TempDir Path directory) {
-        int status = run(
-                "--sides=keel-loop",
-                "--rows=1:4096x94,1:readx8a,3:128x1",
-                "--turns=1",
-                "--seconds=0.1",
-                "--warm-up=0",
-                "--options=-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
-                "--directory=" + directory);
+        runBriefly(directory, "--sides=keel-loop", "--rows=1:4096x94,1:readx8a,3:128x1", "--warm-up=0");
 
-        assertThat(status).as(progress.toString(UTF_8)).isZero();
         assertThat(progress.toString(UTF_8)).contains("each member has the acknowledged writes");
         assertThat(out.toString(UTF_8))
                 .containsPattern("\\| 1 \\| 4 KiB, 94 in flight \\| [\\d,.]*[1-9][\\d,.]* \\|\n")
@@ -121,18 +113,14 @@ class ComparisonTest {
     @LongRun
     @EnabledOnOs(OS.LINUX)
     void the_same_processes_take_writes_without_a_line_and_then_through_relays(@TempDir Path directory) {
-        int status = run(
+        runBriefly(
+                directory,
                 "--sides=keel",
                 "--rows=1:4096x94,1:4096:line-half,1:4096:line-twice",
-                "--turns=1",
                 "--line-turns=1",
-                "--seconds=0.1",
                 "--line=0.1",
-                "--warm-up=0.1",
-                "--options=-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
-                "--directory=" + directory);
+                "--warm-up=0.1");
 
-        assertThat(status).as(progress.toString(UTF_8)).isZero();
         assertThat(out.toString(UTF_8))
                 .contains("| 1 | 4 KiB, 94 in flight | ", "| 1 | 4 KiB, half of the link | keel | ");
         // No machine is so fast that the line carries more than its capacity.
