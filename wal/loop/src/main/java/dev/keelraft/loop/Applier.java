@@ -147,7 +147,7 @@ final class Applier {
         if (++appliedOfFirst == waiting.element().ready().committedEntries().size()) {
             appliedOfFirst = 0;
             node.applied(waiting.remove().ready());
-            wal.storage().trim(node.safeCompactIndex()); // The collector would copy each cached entry.
+            wal.storage().trim(node.safeCompactIndex()); // Cached entries lengthen the pauses of the GC.
         }
     }
 

@@ -46,7 +46,7 @@ final class Links {
 
     private final Map<Long, Link> links = new TreeMap<>();
 
-    /** The members that have sent pieces in this turn, with the address that those have named. */
+    /** The members that have sent pieces in this turn, with the sender's address from the last piece. */
     private final Map<Long, String> dueReceipts = new TreeMap<>();
 
     private final WalIdentity self;

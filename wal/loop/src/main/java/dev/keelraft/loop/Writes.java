@@ -23,8 +23,8 @@ final class Writes {
             @Nullable Ready ready,
             Job then) {
         /**
-         * Ask this only when the earlier writes are durable: until then, a Ready hides those messages. One without a hard state
-         * has the node's messages to itself.
+         * Returns whether this write has only a commit index. Call this only when the earlier writes are durable: until then,
+         * {@code messagesAfterPersist} is empty. A Ready without a hard state has the node's messages to itself.
          */
         boolean hasOnlyCommit() {
             return !mustSync
