@@ -11,13 +11,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows the kernel's tutorial in an empty project, with the jars of this build. */
+/** Follows keel-loop's tutorial in an empty project, with the jars of this build. */
 @LongRun
 class TutorialIT {
     @Test
     void its_commands_print_what_it_shows(@TempDir Path directory) throws Exception {
         List<Block> blocks =
-                Checkout.blocksOf("kernel/docs/tutorial.md", "Tutorial: a service on the kernel and the log");
+                Checkout.blocksOf("kernel/docs/tutorial.md", "Tutorial: a service on keel-loop");
         assertThat(blocks.get(0).content())
                 .as("the command that this test replaces")
                 .isEqualTo("mvn -B -ntp -q -DskipTests -pl wal/loop/testkit -am install\n");
