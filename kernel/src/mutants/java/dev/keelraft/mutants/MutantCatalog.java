@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** Reads and checks the files of planted faults. The README in {@code kernel/src/mutants} explains the format. */
 final class MutantCatalog {
     private static final Path CORE = Path.of("kernel", "src", "mutants");
-    private static final Path HOST_AND_SERVERS = Path.of("example-app", "src", "mutants");
+    private static final Path HOST_AND_SERVERS = Path.of("example-app", "host", "src", "mutants");
 
     private final List<Mutant> mutants = new ArrayList<>();
 

@@ -46,7 +46,7 @@ class MutantCatalogTest {
     void the_core_has_no_mutant_of_keel_host_or_a_server() {
         assertThat(mutants)
                 .allMatch(mutant -> mutant.module()
-                        .matches("kernel|proto|wal(/loop)?(/testkit)?|example-app/(map|loop|multiraft|groups)"));
+                        .matches("kernel|proto|wal(/testkit)?|example-app/(map|loop|multiraft)(/testkit|/example)?"));
     }
 
     @Example

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @LongRun
 class RecipesIT {
-    private static final String INSTALL = "mvn -B -ntp -q -DskipTests -pl proto,wal/testkit -am install\n";
+    private static final String INSTALL = "mvn -B -ntp -q -DskipTests -pl :keel-proto,:keel-wal-testkit -am install\n";
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
