@@ -16,7 +16,7 @@ class ActionPanel {
   /** @param other the text and the address of a link to the other end of the story, if it has two */
   draw({members, chosen, cut, isOver, answer, other}) {
     const member = members.find(({id}) => id === chosen);
-    const links = [...cut].filter(Boolean);
+    this.element.classList.toggle('chosen', Boolean(member));
     setText(this.title, member ? `Member ${chosen}` : 'The group');
     setText(this.about, about(member, members));
     setText(this.answer, answer ?? '');
@@ -25,8 +25,8 @@ class ActionPanel {
       setText(this.other, other[0]);
       this.other.hash = other[1];
     }
-    const repair = links.length ? [['Repair all links', 'heal']] : [];
-    this.offer(isOver ? [] : [...(member ? actionsOf(member, links) : ACTIONS_OF_GROUP), ...repair]);
+    const repair = [...cut].some(Boolean) ? [['Repair all links', 'heal']] : [];
+    this.offer(isOver ? [] : [...(member ? actionsOf(member, members, cut) : ACTIONS_OF_GROUP), ...repair]);
   }
 
   /* A button that stays keeps the focus. That of a button that goes moves to no other button, which a further key would press. */
@@ -53,15 +53,18 @@ class ActionPanel {
 
 const ACTIONS_OF_GROUP = [['Write', 'write'], ['Read', 'read'], ['Add a member', 'change:+']];
 
-function actionsOf({id, state, role}, cutLinks) {
-  const isCut = cutLinks.some(link => link.split('>').includes(String(id)));
-  const network = isCut ? ['Connect it', 'reconnect:' + id] : ['Cut it off', 'isolate:' + id];
+function actionsOf({id, state, role}, members, cut) {
+  const links = members.filter(other => other.id !== id).flatMap(other => [`${id}>${other.id}`, `${other.id}>${id}`]);
+  const network = [
+    ...(links.some(link => !cut.has(link)) ? [['Cut it off', 'isolate:' + id]] : []),
+    ...(links.some(link => cut.has(link)) ? [['Connect it', 'reconnect:' + id]] : []),
+  ];
   const removal = ['Remove it', 'change:-' + id];
-  if (state === 'DOWN') return [['Start it', 'start:' + id], network, removal];
+  if (state === 'DOWN') return [['Start it', 'start:' + id], ...network, removal];
   return [
     ['Kill the process', 'kill:' + id],
     ['Cut the power', 'power:' + id],
-    network,
+    ...network,
     state === 'UP' ? ['Let its disk hang', 'stall:' + id] : ['Repair its disk', 'recover:' + id],
     ['Write here', 'write:' + id],
     ['Read here', 'read:' + id],

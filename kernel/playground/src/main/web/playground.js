@@ -94,7 +94,7 @@ class Playground {
     this.story = {difference: ''};
     this.verdict = '';
     this.actedAt = Infinity;
-    const problem = openInKernel(location.hash.slice(1));
+    const problem = openInKernel((location.hash || location.search).slice(1));
     const opened = problem ? {} : JSON.parse(kernel.opened());
     this.problem.textContent = problem && `The page cannot open this URL: ${problem}. Correct it, or choose a scenario.`;
     this.other.textContent = opened.seed ? 'Simulation, seed ' + opened.seed : 'Choose a scenario';
@@ -211,7 +211,10 @@ class Playground {
       item.append(button(text, () => this.player.seek(at)));
       this.notes.append(item);
     }
-    if (notes.length > same) this.notes.scrollTop = this.notes.lastChild.offsetTop;
+    if (notes.length > same) {
+      this.notes.style.minHeight = this.notes.lastChild.offsetHeight + 'px';
+      this.notes.scrollTop = this.notes.lastChild.offsetTop;
+    }
   }
 }
 

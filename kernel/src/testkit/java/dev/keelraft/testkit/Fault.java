@@ -8,7 +8,7 @@ import java.util.Locale;
  *
  * @param at the start, in milliseconds of virtual time
  * @param kind the kind of the fault
- * @param member selects a member, by its place
+ * @param member selects a member, by its place from 0
  * @param other selects a second member, or a variant of the fault
  * @param amount the strength, from 0 to 999
  * @param millis the duration
@@ -169,12 +169,16 @@ public record Fault(long at, Kind kind, int member, int other, int amount, long 
             throw new IllegalArgumentException(
                     "invalid fault: " + text + "; expected at:KIND:member:other:amount:millis");
         }
-        return new Fault(
+        Fault fault = new Fault(
                 Long.parseLong(parts[0]),
                 Kind.valueOf(parts[1].toUpperCase(Locale.ROOT)),
                 Integer.parseInt(parts[2]),
                 Integer.parseInt(parts[3]),
                 Integer.parseInt(parts[4]),
                 Long.parseLong(parts[5]));
+        if (fault.at < 0 || fault.millis < 0) {
+            throw new IllegalArgumentException("invalid fault: " + text + "; its start or its duration is negative");
+        }
+        return fault;
     }
 }

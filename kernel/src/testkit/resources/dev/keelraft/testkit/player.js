@@ -35,7 +35,7 @@ class Player {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
     const onTimeline = event.target.id === 'timeline';
     const action = {
-      ' ': () => this.toggle(),
+      ' ': () => this.play(!this.playing),
       ArrowLeft: () => this.step(-1),
       ArrowRight: () => this.step(1),
       ArrowUp: onTimeline && (() => this.changePace(1)),
@@ -175,7 +175,8 @@ class Player {
     parts.violation.hidden = !violation || violation.at > time;
     if (!parts.violation.hidden) {
       const [rule, ...rest] = violation.text.split(': ');
-      parts.violation.replaceChildren(cell('b', 'Broken rule: ' + rule.toLowerCase().replaceAll('_', ' ')), rest.join(': '));
+      const name = rule === 'NO_FAILURE' ? 'members must work without errors' : rule.toLowerCase().replaceAll('_', ' ');
+      parts.violation.replaceChildren(cell('b', 'Broken rule: ' + name), rest.join(': '));
     }
   }
 }

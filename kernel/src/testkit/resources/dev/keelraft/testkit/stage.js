@@ -65,6 +65,7 @@ class Stage {
     this.messages = svg('g', {'aria-hidden': true}, this.picture);
     for (const {id} of members) this.addMember(id);
     for (const {id: from} of members) for (const {id: to} of members) if (from < to) this.addLink(lines, from, to, isLive);
+    for (const {id} of members) this.addRole(id);
     this.picture.querySelector(`[data-part="${focused}"]`)?.focus();
   }
 
@@ -97,25 +98,33 @@ class Stage {
     svg('circle', {r: BODY + 5, class: 'ring'}, group);
     svg('circle', {r: BODY, class: 'body'}, group);
     const text = (look, y) => svg('text', {class: look, y}, group);
-    const parts = {group, id: text('id', 3), term: text('term', 18), role: text('role', BODY + 14)};
+    const parts = {group, id: text('id', 3), term: text('term', 18)};
     parts.id.textContent = id;
     this.members.set(id, parts);
+  }
+
+  /* It lies on the member's links, and must get the clicks on it. So it comes last. */
+  addRole(id) {
+    const [x, y] = this.places.get(id);
+    const role = this.members.get(id).role = svg('text', {x, y: y + BODY + 14, 'aria-hidden': true}, this.picture);
+    role.addEventListener('click', () => this.onMember(id));
   }
 
   drawMember(member, isChosen) {
     const parts = this.members.get(member.id);
     const trouble = TROUBLES[member.state];
     const role = trouble || ROLES[member.role];
-    const look = ['member', member.state === 'DOWN' ? 'down' : ROLES[member.role].replace('pre-', ''),
+    const look = [member.state === 'DOWN' ? 'down' : ROLES[member.role].replace('pre-', ''),
       trouble ? 'trouble' : '', isChosen ? 'selected' : ''].join(' ');
     const label = `Member ${member.id}: ${role}, term ${member.term}, log up to ${member.last}, committed up to ${member.commit}`;
     if (parts.look === look && parts.label === label) return;
     Object.assign(parts, {look, label});
-    parts.group.setAttribute('class', look);
+    parts.group.setAttribute('class', 'member ' + look);
     parts.group.setAttribute('aria-label', label);
     parts.group.setAttribute('aria-pressed', isChosen);
     parts.group.style.setProperty('--hue', hue(member.term));
     parts.term.textContent = 'term ' + member.term;
+    parts.role.setAttribute('class', 'role ' + look);
     parts.role.textContent = role;
   }
 

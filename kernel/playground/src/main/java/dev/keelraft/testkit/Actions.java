@@ -42,6 +42,9 @@ final class Actions {
     private long writes;
     private int stored;
 
+    /** How many arguments an action takes. */
+    private record Arity(int least, int most) {}
+
     Actions(SimulatedCluster cluster, Recording recording, int diskMillis) {
         this.cluster = cluster;
         this.recording = recording;
@@ -75,8 +78,15 @@ final class Actions {
                 ids.add(Address.number("an argument of " + action, parts[i], 0, Address.MAX_MILLIS));
             }
         }
-        if (parts.length <= needed(parts[0])) {
+        Arity arity = arityOf(action, parts[0]);
+        if (parts.length - 1 < arity.least()) {
             throw new IllegalArgumentException("missing argument: " + action);
+        } else if (parts.length - 1 > arity.most()) {
+            throw new IllegalArgumentException("too many arguments: " + action);
+        }
+        List<Long> named = parts[0].equals("slow") ? ids.subList(0, 2) : ids;
+        if (named.stream().map(this::member).distinct().count() < named.size()) {
+            throw new IllegalArgumentException("a member occurs twice: " + action);
         }
         describe(parts[0], ids).ifPresent(text -> recording.mark(Mark.ACTION, 0, text));
         switch (parts[0]) {
@@ -97,18 +107,20 @@ final class Actions {
             case "read" -> read(target(ids));
             case "transfer" -> transfer(ids.get(0));
             case "change" -> change(parts);
-            default -> throw new IllegalArgumentException("unknown action: " + action);
+            default -> throw new AssertionError(action);
         }
     }
 
-    /* Returns how many members and numbers an action needs at least. */
-    private static int needed(String action) {
-        return switch (action) {
-            case "slow" -> 3;
-            case "cut", "join" -> 2;
-            case "isolate", "mute", "reconnect", "kill", "power", "start", "stall", "recover" -> 1;
-            case "campaign", "transfer", "change" -> 1;
-            default -> 0;
+    private static Arity arityOf(String action, String word) {
+        return switch (word) {
+            case "heal" -> new Arity(0, 0);
+            case "write", "read" -> new Arity(0, 1);
+            case "reconnect", "kill", "power", "start", "stall", "recover", "campaign", "transfer" -> new Arity(1, 1);
+            case "mute" -> new Arity(1, 2);
+            case "isolate", "change" -> new Arity(1, Integer.MAX_VALUE);
+            case "cut", "join" -> new Arity(2, 2);
+            case "slow" -> new Arity(3, 3);
+            default -> throw new IllegalArgumentException("unknown action: " + action);
         };
     }
 
@@ -216,19 +228,39 @@ final class Actions {
         if (!member.isUp()) {
             answer("the client gets no answer for x=" + value);
         }
-        member.call(host -> host.submit(Registers.command(value, 1, KEY, value), new Host.Reply() {
-            @Override
-            public void done(byte[] answer) {
-                stored++;
-                answer("the client is told that x=" + value + " is stored");
-            }
+        member.call(host -> {
+            Writer writer = new Writer(member.id(), value);
+            host.submit(Registers.command(value, 1, KEY, value), writer);
+            writer.isWaiting = true;
+        });
+    }
 
-            @Override
-            public void refused(long leader) {
-                answer(member.id() + " does not accept x=" + value
+    /** The client of one write. */
+    private final class Writer implements Host.Reply {
+        private final long member;
+        private final long value;
+        private boolean isWaiting;
+
+        Writer(long member, long value) {
+            this.member = member;
+            this.value = value;
+        }
+
+        @Override
+        public void done(byte[] answer) {
+            stored++;
+            answer("the client is told that x=" + value + " is stored");
+        }
+
+        @Override
+        public void refused(long leader) {
+            if (isWaiting) {
+                answer("the client is told that x=" + value + " has failed: another leader has replaced its entry");
+            } else {
+                answer(member + " does not accept x=" + value
                         + (leader == 0 ? "" : "; it names the leader, " + leader));
             }
-        }));
+        }
     }
 
     private void read(SimulatedMember member) {

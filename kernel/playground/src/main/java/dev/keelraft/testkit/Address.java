@@ -3,7 +3,6 @@ package dev.keelraft.testkit;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -30,7 +29,7 @@ record Address(Map<String, String> options) {
                 throw new IllegalArgumentException("'" + name + "' occurs twice");
             }
         }
-        return new Address(options.isEmpty() ? Map.of(FIRST_STORY, "") : options);
+        return new Address(options);
     }
 
     boolean isSeed() {
@@ -45,18 +44,17 @@ record Address(Map<String, String> options) {
     /** Begins the scenario, and repeats what was done in it. */
     Visit visit() {
         Map<String, String> rest = new LinkedHashMap<>(options);
-        String name = rest.keySet().iterator().next();
-        String value = Objects.requireNonNull(rest.remove(name));
-        Story story = Stories.named(value.isEmpty() ? name : name + "=" + value);
         String etcd = rest.remove("etcd");
+        String done = rest.remove("do");
+        rest.remove("at");
+        String name = rest.keySet().stream().findFirst().orElse(FIRST_STORY);
+        String value = rest.remove(name);
+        Story story = Stories.named(value == null || value.isEmpty() ? name : name + "=" + value);
         if (etcd != null && story.difference().isEmpty()) {
             throw new IllegalArgumentException(name + " shows no difference from etcd's library, so remove '&etcd'");
         } else if (etcd != null && !etcd.isEmpty()) {
             throw new IllegalArgumentException("'etcd' takes no value");
-        }
-        String done = rest.remove("do");
-        rest.remove("at");
-        if (!rest.isEmpty()) {
+        } else if (!rest.isEmpty()) {
             throw new IllegalArgumentException(
                     "unknown option '" + rest.keySet().iterator().next() + "'; a scenario takes etcd, do and at");
         }

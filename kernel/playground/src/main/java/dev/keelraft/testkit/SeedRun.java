@@ -51,7 +51,8 @@ final class SeedRun {
             return Schedule.parse(schedule.equals("none") ? "" : schedule);
         } catch (IllegalArgumentException invalid) {
             throw new IllegalArgumentException(
-                    "invalid schedule '" + schedule + "'; expected none, or at:KIND:member:other:amount:millis,...",
+                    "invalid schedule '" + schedule
+                            + "'; expected none, or at:KIND:member:other:amount:millis,... without a negative time",
                     invalid);
         }
     }

@@ -39,7 +39,7 @@ final class Session {
 
     /** Starts the group of a story; with the behaviour of etcd's library in the point that the story is about. */
     Session(Story story, boolean likeEtcd) {
-        brokenText = story.brokenText();
+        brokenText = likeEtcd ? story.brokenText() : "";
         steps = story.steps().stream().filter(step -> step.isIn(likeEtcd)).toList();
         SimulationOptions options = SimulationOptions.defaults()
                 .withDisks((member, dice) -> MemoryDisk.losingAll())
@@ -149,8 +149,12 @@ final class Session {
      * @throws IllegalArgumentException if there is no such action
      */
     void visit(String action) {
-        isVisited = true;
         if (violation.isEmpty()) {
+            if (!isVisited && !(isTold() && brokenText.isEmpty())) {
+                recording.mark(
+                        Mark.NOTE, 0, "Your action has ended the story. Press \"Start again\" to see all of it.");
+            }
+            isVisited = true;
             guarded(() -> actions.perform(action));
         }
     }

@@ -397,7 +397,7 @@ final class Stories {
                 .whenEtcd(passed(6000), "The only member of the group is running, and can never be elected.")
                 .whenKeel(
                         passed(700),
-                        "Member 1 must not know it first. It leaves only when member 2 has stored that the removal is committed.",
+                        "Member 1 must not apply its removal first. It waits until member 2 has stored that the removal is committed.",
                         "heal")
                 .whenKeel(otherLeader(1), "Now it has left, and member 2 leads alone.", "write");
     }

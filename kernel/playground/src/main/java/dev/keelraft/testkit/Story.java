@@ -38,7 +38,10 @@ final class Story {
     private final int members;
     private long seed = 1;
     private int electionTicks = 10;
-    private int snapshotEntries = 12;
+
+    /** So many that the logs keep what a visitor writes. */
+    private int snapshotEntries = 1000;
+
     private int keptIntervals = 1;
     private boolean preVote = true;
     private boolean checkQuorum = true;

@@ -30,7 +30,7 @@ final class Browser implements AutoCloseable {
 
     enum Kind {
         CHROMIUM("chromedriver", 1280, 800),
-        CHROMIUM_ON_A_PHONE("chromedriver", 360, 740),
+        CHROMIUM_ON_A_PHONE("chromedriver", 360, 720),
         FIREFOX("geckodriver", 1280, 800);
 
         final String driver;

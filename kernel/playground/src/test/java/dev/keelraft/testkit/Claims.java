@@ -74,7 +74,7 @@ final class Claims {
                             "The network splits -> 1 and 2 are cut off; sends x=2 to 1",
                             "elect a leader for a new term -> 3 leads; sends x=3 to 3",
                             "refuses writes -> 1 does not accept x=4",
-                            "The network heals -> all links are repaired; 1 does not accept x=2",
+                            "The network heals -> all links are repaired; x=2 has failed: another leader has replaced its entry",
                             "All logs are equal -> 1 → 3: has stored everything up to 9; 2 → 3: has stored everything up to 9")),
             Map.entry(
                     "joint-change",
@@ -115,7 +115,7 @@ final class Claims {
             ending(
                     "removed-leader",
                     REMOVED_LEADER,
-                    "Member 1 must not know it first -> all links are repaired",
+                    "Member 1 must not apply its removal first -> all links are repaired",
                     "member 2 leads alone -> 1 stops; 2 leads"),
             ending(
                     "removed-leader&etcd",

@@ -56,12 +56,15 @@ class PageTest {
             theKeysWorkAfterEachControl();
             theKeyboardAloneKillsAMemberAndCutsALink();
             thePastCanChangeAndARunCanStartAgain();
+            aMembersRoleChoosesItAndItsButtonsAreInView(kind);
+            spacePausesAtANote();
             anAnswerStandsBesideItsButton(kind);
             aWrongUrlStaysAndIsExplained(kind);
             aSeedShowsItsMembersAndItsVerdict(kind);
             eachScenarioTellsWhatItsEventsShow();
 
             assertThat(text("errors.join()")).isEmpty();
+            aQuestionMarkOpensTheSameRun();
             showsAFailedRunWithoutTheKernel();
         }
     }
@@ -152,6 +155,38 @@ class PageTest {
         assertThat(isPlaying()).isTrue();
     }
 
+    private void aMembersRoleChoosesItAndItsButtonsAreInView(Browser.Kind kind) throws IOException {
+        open("group-5&at=2000");
+        browser.run("scrollTo(0, 0)");
+        screenshot(kind, "group");
+        assertThat(List.of("#stage", "#log")).allMatch(this::isVisible);
+        click("document.querySelector('.role.leader')");
+        browser.run("scrollTo(0, 0)");
+        assertThat(done()).isEmpty();
+        assertThat(text("playground.player.chosen")).isEqualTo("1");
+        screenshot(kind, "member");
+        assertThat(List.of("#stage", "#log", "#buttons")).allMatch(this::isVisible);
+
+        click(button("Cut it off"));
+        assertThat(text(byId("buttons") + ".textContent"))
+                .contains("Connect it")
+                .doesNotContain("Cut it off");
+        click(member(2));
+        assertThat(text(byId("buttons") + ".textContent")).contains("Connect it", "Cut it off");
+    }
+
+    private void spacePausesAtANote() {
+        open("election");
+        browser.run("playground.player.play(true); playground.player.hold(Infinity)");
+        browser.press(" ");
+        assertThat(isPlaying()).isFalse();
+    }
+
+    private void aQuestionMarkOpensTheSameRun() {
+        browser.open(PAGE.toUri() + "?seed=17");
+        assertThat(text("playground.select.selectedOptions[0].text")).isEqualTo("Simulation, seed 17");
+    }
+
     private void anAnswerStandsBesideItsButton(Browser.Kind kind) throws IOException {
         open("group-5&at=2000");
         click(member(2));
@@ -217,6 +252,8 @@ class PageTest {
         }
         open("lost-write&etcd&at=5000");
         assertThat(text(byId("violation") + ".textContent")).contains("leader completeness", "lacks x=1");
+        assertThat(text("playground.notes.lastChild.offsetHeight <= playground.notes.clientHeight"))
+                .isEqualTo("true");
         open("joint-change&at=5000");
         assertThat(text("[...document.querySelectorAll('td')].map(one => one.title).join()"))
                 .contains("9: no command");
@@ -305,9 +342,12 @@ class PageTest {
         return browser.run("return playground.player.time").getAsDouble();
     }
 
+    /** Returns whether all of an element is in the window, and nothing covers its lower edge. */
     private boolean isVisible(String selector) {
-        return browser.run("const box = document.querySelector('" + selector + "').getBoundingClientRect();"
-                        + " return box.height > 0 && box.top >= 0 && box.bottom <= innerHeight")
+        return browser.run(
+                        "const found = document.querySelector('" + selector + "'), box = found.getBoundingClientRect();"
+                                + " return box.height > 0 && box.top >= 0 && box.bottom <= innerHeight"
+                                + " && found.contains(document.elementFromPoint(box.left + 5, box.bottom - 2))")
                 .getAsBoolean();
     }
 

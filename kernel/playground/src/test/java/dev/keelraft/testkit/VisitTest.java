@@ -44,12 +44,36 @@ class VisitTest {
     }
 
     @Test
-    void a_visitor_ends_the_story() {
+    void a_visitor_ends_the_story_and_is_told_so_once() {
         Visit visit = new Visit(Stories.named("figure-8"), false);
-        visit.act(700, "write:1");
+        visit.repeat("700.write:1,800.read");
         visit.session().advance(5_000);
         assertThat(visit.session().isTold()).isFalse();
-        assertThat(visit.session().records()).doesNotContain("(b)");
+        assertThat(visit.session().records()).doesNotContain("(b)").containsOnlyOnce("has ended the story");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"group-5, false, false", "lost-write, true, true"})
+    void after_the_last_step_an_action_ends_only_a_story_that_waits_for_its_broken_rule(
+            String name, boolean likeEtcd, boolean isEnded) {
+        Session session = new Session(Stories.named(name), likeEtcd);
+        while (!session.isTold()) {
+            session.advance(session.now() + 10);
+        }
+        session.visit("read");
+        assertThat(session.records().contains("has ended the story")).isEqualTo(isEnded);
+    }
+
+    @Test
+    void each_log_keeps_what_a_visitor_writes() {
+        Visit visit = new Visit(Stories.group(5), false);
+        for (int i = 0; i < 50; i++) {
+            visit.act(2_000 + 100 * i, "write");
+        }
+        visit.session().advance(9_000);
+        assertThat(visit.session().cluster().memberList())
+                .allMatch(member -> member.survivingLog().firstIndex() == 1)
+                .allMatch(member -> member.survivingLog().lastIndex() == 57);
     }
 
     @Test
