@@ -221,7 +221,7 @@ class MetricsTest {
 
     @Test
     void the_page_explains_each_metric_and_each_alert_and_the_alerts_use_only_those_metrics() throws IOException {
-        String page = Files.readString(MODULE.resolve("operations.md"));
+        String page = Files.readString(MODULE.resolve("docs/operations.md"));
         String rules = Files.readString(MODULE.resolve("tutorial/alerts.yml"));
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
             MultiRaft raft = cluster.start(1);
@@ -232,7 +232,7 @@ class MetricsTest {
 
             Set<String> names = new HashSet<>(namesOf(raft));
             names.addAll(List.of("keel_certificate_remaining_seconds", "keel_certificate_ends_soon")); // See TlsTest.
-            assertThat(found("`(keel_\\w+)", Files.readString(MODULE.resolve("metrics.md"))))
+            assertThat(found("`(keel_\\w+)", Files.readString(MODULE.resolve("docs/metrics.md"))))
                     .isEqualTo(names);
             assertThat(found("(keel_\\w+)", rules + page)).isSubsetOf(names);
             assertThat(found("alert: (\\w+)", rules))

@@ -18,7 +18,7 @@ class PagesTest {
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
 
     @ParameterizedTest
-    @ValueSource(strings = {"../README.md", "../metrics.md", "../operations.md", "../tutorial.md"})
+    @ValueSource(strings = {"../README.md", "../docs/metrics.md", "../docs/operations.md", "../docs/tutorial.md"})
     void a_page_shows_this_code(String page) throws IOException {
         StringBuilder sources = new StringBuilder();
         try (Stream<Path> own = Files.walk(MODULE.resolve("src"));

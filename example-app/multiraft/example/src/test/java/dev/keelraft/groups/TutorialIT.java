@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Follows the tutorial of keel-multiraft in an empty project, with the jars of this build. */
 @LongRun
 class TutorialIT {
-    private static final String PAGE = "example-app/multiraft/tutorial.md";
+    private static final String PAGE = "example-app/multiraft/docs/tutorial.md";
 
     @Test
     void the_commands_print_what_the_page_shows(@TempDir Path directory) throws Exception {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
-/** The change feed of {@code example-app/loop/feed.md}. */
+/** The change feed of {@code example-app/loop/docs/feed.md}. */
 final class Feed {
     private Feed() {}
 

@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * The recipes of {@code example-app/loop/recipes.md}. The commands are "second", "use VERSION", and "take CLIENT NUMBER NAME". From
+ * The recipes of {@code example-app/loop/docs/recipes.md}. The commands are "second", "use VERSION", and "take CLIENT NUMBER NAME". From
  * version 2 on, names ignore their case. A query returns the state's time.
  */
 final class Leases implements Machine {

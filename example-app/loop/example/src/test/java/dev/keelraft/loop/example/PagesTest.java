@@ -14,14 +14,14 @@ class PagesTest {
     @ParameterizedTest
     @CsvSource({
         "example-app/loop/README.md, keel-loop, example-app/loop/example/src/main/java/dev/keelraft/loop/example/Member",
-        "example-app/loop/recipes.md, Time as a command, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Leases",
-        "example-app/loop/recipes.md, Sessions, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Leases",
-        "example-app/loop/recipes.md, A new format, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Leases",
-        "example-app/loop/database.md, The database, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Pairs",
-        "example-app/loop/database.md, Run it, example-app/loop/example/src/test/java/dev/keelraft/loop/example/PairsServer",
-        "example-app/loop/database.md, Test it, example-app/loop/example/src/test/java/dev/keelraft/loop/example/PairsTest",
-        "example-app/loop/feed.md, A change feed, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Feed",
-        "example-app/loop/feed.md, Test your promises, example-app/loop/example/src/test/java/dev/keelraft/loop/example/FeedPropertyTest",
+        "example-app/loop/docs/recipes.md, Time as a command, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Leases",
+        "example-app/loop/docs/recipes.md, Sessions, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Leases",
+        "example-app/loop/docs/recipes.md, A new format, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Leases",
+        "example-app/loop/docs/database.md, The database, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Pairs",
+        "example-app/loop/docs/database.md, Run it, example-app/loop/example/src/test/java/dev/keelraft/loop/example/PairsServer",
+        "example-app/loop/docs/database.md, Test it, example-app/loop/example/src/test/java/dev/keelraft/loop/example/PairsTest",
+        "example-app/loop/docs/feed.md, A change feed, example-app/loop/example/src/test/java/dev/keelraft/loop/example/Feed",
+        "example-app/loop/docs/feed.md, Test your promises, example-app/loop/example/src/test/java/dev/keelraft/loop/example/FeedPropertyTest",
         "kernel/docs/async.md, A loop of your own, example-app/loop/src/main/java/dev/keelraft/loop/Driver",
         "kernel/docs/snapshots.md, A state on disk, example-app/loop/example/src/test/java/dev/keelraft/loop/example/DiskMember",
         "kernel/docs/snapshots.md, A follower sends the snapshot, example-app/loop/example/src/test/java/dev/keelraft/loop/example/DiskMember"

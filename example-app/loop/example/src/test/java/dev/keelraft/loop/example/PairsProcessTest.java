@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Follows {@code example-app/loop/database.md} with real processes. */
+/** Follows {@code example-app/loop/docs/database.md} with real processes. */
 @LongRun
 class PairsProcessTest extends Processes {
     private int writes;

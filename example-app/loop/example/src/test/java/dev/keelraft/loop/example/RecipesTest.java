@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Runs the recipes of {@code example-app/loop/recipes.md}. */
+/** Runs the recipes of {@code example-app/loop/docs/recipes.md}. */
 class RecipesTest {
     private final Leases leases = new Leases(2);
 

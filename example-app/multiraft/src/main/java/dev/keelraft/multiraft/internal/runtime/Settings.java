@@ -184,7 +184,7 @@ public final class Settings {
                 + " Keep this directory, and replace it as a lost disk. If a group then has no majority, rescue it on the"
                 + " other processes, with process " + process
                 + " named as lost. For a group without a member on another process, restore"
-                + " a backup. See \"A start is refused\" in example-app/multiraft/operations.md";
+                + " a backup. See \"A start is refused\" in example-app/multiraft/docs/operations.md";
     }
 
     /** Throws {@link IllegalArgumentException} unless the condition holds. */
