@@ -238,6 +238,8 @@ class PageTest {
             assertThat(text(byId("rules") + ".textContent")).contains("breaks none");
         }
         screenshot(kind, "seed");
+        open("seed=4&millis=6000&faults=400&clients=2&without=READS_FAIL_VISIBLY");
+        assertThat(text(byId("violation") + ".textContent")).contains("members must work without errors");
         open(brokenSeed());
         assertThat(text(byId("violation") + ".textContent")).contains("linearizability");
         assertThat(text(byId("rules") + ".textContent")).isEmpty();
