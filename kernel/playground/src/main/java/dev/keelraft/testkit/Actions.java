@@ -42,8 +42,8 @@ final class Actions {
     private long writes;
     private int stored;
 
-    /** How many arguments an action takes. */
-    private record Arity(int least, int most) {}
+    /** How many arguments an action takes, and what it does with them. */
+    private record Action(int least, int most, Runnable effect) {}
 
     Actions(SimulatedCluster cluster, Recording recording, int diskMillis) {
         this.cluster = cluster;
@@ -78,69 +78,53 @@ final class Actions {
                 ids.add(Address.number("an argument of " + action, parts[i], 0, Address.MAX_MILLIS));
             }
         }
-        Arity arity = arityOf(action, parts[0]);
-        if (parts.length - 1 < arity.least()) {
+        Action meaning = meaningOf(parts, ids);
+        if (parts.length - 1 < meaning.least()) {
             throw new IllegalArgumentException("missing argument: " + action);
-        } else if (parts.length - 1 > arity.most()) {
+        } else if (parts.length - 1 > meaning.most()) {
             throw new IllegalArgumentException("too many arguments: " + action);
         }
         List<Long> named = parts[0].equals("slow") ? ids.subList(0, 2) : ids;
         if (named.stream().map(this::member).distinct().count() < named.size()) {
             throw new IllegalArgumentException("a member occurs twice: " + action);
         }
-        describe(parts[0], ids).ifPresent(text -> recording.mark(Mark.ACTION, 0, text));
-        switch (parts[0]) {
-            case "cut" -> cut(ids.get(0), ids.get(1), true);
-            case "join" -> cut(ids.get(0), ids.get(1), false);
-            case "isolate" -> split(ids);
-            case "mute" -> mute(ids);
-            case "reconnect" -> others(ids.get(0), other -> cut(ids.get(0), other, false));
-            case "heal" -> cut.clear();
-            case "slow" -> slow.put(link(ids.get(0), ids.get(1)), ids.get(2).intValue());
-            case "kill" -> member(ids.get(0)).kill();
-            case "power" -> member(ids.get(0)).losePower();
-            case "start" -> start(member(ids.get(0)));
-            case "stall" -> member(ids.get(0)).stallDisk(FOREVER);
-            case "recover" -> recover(member(ids.get(0)));
-            case "campaign" -> campaign(member(ids.get(0)));
-            case "write" -> write(target(ids));
-            case "read" -> read(target(ids));
-            case "transfer" -> transfer(ids.get(0));
-            case "change" -> change(parts);
-            default -> throw new AssertionError(action);
-        }
+        meaning.effect().run();
     }
 
-    private static Arity arityOf(String action, String word) {
-        return switch (word) {
-            case "heal" -> new Arity(0, 0);
-            case "write", "read" -> new Arity(0, 1);
-            case "reconnect", "kill", "power", "start", "stall", "recover", "campaign", "transfer" -> new Arity(1, 1);
-            case "mute" -> new Arity(1, 2);
-            case "isolate", "change" -> new Arity(1, Integer.MAX_VALUE);
-            case "cut", "join" -> new Arity(2, 2);
-            case "slow" -> new Arity(3, 3);
-            default -> throw new IllegalArgumentException("unknown action: " + action);
+    private Action meaningOf(String[] parts, List<Long> ids) {
+        return switch (parts[0]) {
+            case "cut" -> new Action(2, 2, () -> cutLink(ids, true));
+            case "join" -> new Action(2, 2, () -> cutLink(ids, false));
+            case "isolate" -> new Action(1, Integer.MAX_VALUE, () -> split(ids));
+            case "mute" -> new Action(1, 2, () -> mute(ids));
+            case "reconnect" -> new Action(1, 1, () -> reconnect(ids.get(0)));
+            case "heal" -> new Action(0, 0, this::heal);
+            case "slow" ->
+                new Action(
+                        3,
+                        3,
+                        () -> slow.put(link(ids.get(0), ids.get(1)), ids.get(2).intValue()));
+            case "kill" -> new Action(1, 1, () -> target(ids).kill());
+            case "power" -> new Action(1, 1, () -> target(ids).losePower());
+            case "start" -> new Action(1, 1, () -> start(target(ids)));
+            case "stall" -> new Action(1, 1, () -> stall(target(ids)));
+            case "recover" -> new Action(1, 1, () -> recover(target(ids)));
+            case "campaign" -> new Action(1, 1, () -> campaign(target(ids)));
+            case "write" -> new Action(0, 1, () -> write(target(ids)));
+            case "read" -> new Action(0, 1, () -> read(target(ids)));
+            case "transfer" -> new Action(1, 1, () -> transfer(ids.get(0)));
+            case "change" -> new Action(1, Integer.MAX_VALUE, () -> change(parts));
+            default -> throw new IllegalArgumentException("unknown action: " + String.join(":", parts));
         };
     }
 
-    /* Returns the event of an action that the simulator does not record by itself. */
-    private static Optional<String> describe(String action, List<Long> ids) {
-        String names = ids.stream().map(String::valueOf).collect(Collectors.joining(" and "));
-        return Optional.ofNullable(
-                switch (action) {
-                    case "cut" -> "the link between " + names + " is cut";
-                    case "join" -> "the link between " + names + " is repaired";
-                    case "isolate" -> names + (ids.size() == 1 ? " is" : " are") + " cut off from the others";
-                    case "mute" ->
-                        "the network loses what " + ids.get(0) + " sends"
-                                + (ids.size() == 1 ? "" : " to " + ids.get(1));
-                    case "reconnect" -> "the links of " + names + " are repaired";
-                    case "heal" -> "all links are repaired";
-                    case "stall" -> "the disk of " + names + " hangs";
-                    case "recover" -> "the disk of " + names + " works again";
-                    default -> null;
-                });
+    /* Records an event that the simulator does not record by itself. */
+    private void event(String text) {
+        recording.mark(Mark.ACTION, 0, text);
+    }
+
+    private static String names(List<Long> ids) {
+        return ids.stream().map(String::valueOf).collect(Collectors.joining(" and "));
     }
 
     /** Returns a member, which may be down. */
@@ -177,8 +161,24 @@ final class Actions {
         }
     }
 
+    private void cutLink(List<Long> ends, boolean isCut) {
+        event("the link between " + names(ends) + (isCut ? " is cut" : " is repaired"));
+        cut(ends.get(0), ends.get(1), isCut);
+    }
+
+    private void reconnect(long id) {
+        event("the links of " + id + " are repaired");
+        others(id, other -> cut(id, other, false));
+    }
+
+    private void heal() {
+        event("all links are repaired");
+        cut.clear();
+    }
+
     /* Loses what a member sends: to one other member, or to all. */
     private void mute(List<Long> ids) {
+        event("the network loses what " + ids.get(0) + " sends" + (ids.size() == 1 ? "" : " to " + ids.get(1)));
         others(ids.get(0), other -> {
             if (ids.size() == 1 || ids.get(1).equals(other)) {
                 cut.add(link(ids.get(0), other));
@@ -187,6 +187,7 @@ final class Actions {
     }
 
     private void split(List<Long> ids) {
+        event(names(ids) + (ids.size() == 1 ? " is" : " are") + " cut off from the others");
         for (long id : ids) {
             others(id, other -> {
                 if (!ids.contains(other)) {
@@ -196,7 +197,13 @@ final class Actions {
         }
     }
 
+    private void stall(SimulatedMember member) {
+        event("the disk of " + member.id() + " hangs");
+        member.stallDisk(FOREVER);
+    }
+
     private void recover(SimulatedMember member) {
+        event("the disk of " + member.id() + " works again");
         member.heal();
         member.slowDisk(diskMillis, FOREVER);
     }
