@@ -14,6 +14,14 @@ import java.util.Locale;
  * @param millis the duration
  */
 public record Fault(long at, Kind kind, int member, int other, int amount, long millis) implements Comparable<Fault> {
+    /** Refuses a negative start or duration. */
+    public Fault {
+        if (at < 0 || millis < 0) {
+            throw new IllegalArgumentException("invalid fault: " + kind + " at " + at + " for " + millis
+                    + " ms; its start or its duration is negative");
+        }
+    }
+
     /** The kinds of faults. */
     public enum Kind {
         /** Messages are lost, everywhere or on one link. */
@@ -169,16 +177,12 @@ public record Fault(long at, Kind kind, int member, int other, int amount, long 
             throw new IllegalArgumentException(
                     "invalid fault: " + text + "; expected at:KIND:member:other:amount:millis");
         }
-        Fault fault = new Fault(
+        return new Fault(
                 Long.parseLong(parts[0]),
                 Kind.valueOf(parts[1].toUpperCase(Locale.ROOT)),
                 Integer.parseInt(parts[2]),
                 Integer.parseInt(parts[3]),
                 Integer.parseInt(parts[4]),
                 Long.parseLong(parts[5]));
-        if (fault.at < 0 || fault.millis < 0) {
-            throw new IllegalArgumentException("invalid fault: " + text + "; its start or its duration is negative");
-        }
-        return fault;
     }
 }
